@@ -1,6 +1,6 @@
 """Kits: promotions with a barcode, whose parts are sold as ordinary lines and cost the kit's price together.
 
-A kit takes no claim for its barcode, because a claim belongs to a product. A collision is refused when either of them is
+A kit takes no claim for its barcode, because a claim belongs to a product. A collision is refused when either is
 saved. Two requests at the same moment can both pass, and then the product wins a scan.
 """
 

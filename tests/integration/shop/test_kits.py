@@ -31,7 +31,7 @@ def sell(api, items):
 
 
 def receipt_of(api, sale):
-    return api.app.test_client().get(f"/orders/{sale['order_id']}/receipt", headers={"Accept": "text/html"}).text
+    return api.send("GET", f"/orders/{sale['order_id']}/receipt.html").text
 
 
 def test_a_scanned_kit_is_sold_before_other_offers_and_its_refunds_restock_its_parts_and_add_up(api):

@@ -34,9 +34,11 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {string} [sale_price]
  * @property {string} [sale_from]
  * @property {string} [sale_until]
+ * @property {import("./basket/promotions.js").Promotion} [kit] Only in what stands for a kit. It never becomes a line.
  *
  * @typedef {{product: Product, quantity?: number | undefined, price?: string | undefined, note?: string | undefined}} Picked
  *   A product on its way into a basket. A scale label gives its quantity or its price. An empty note was declined.
+ * @typedef {{all: Product[], onSale: Product[]}} Kits
  */
 
 const KEPT = new Set([
@@ -103,6 +105,9 @@ function keysOf({ sku, barcode, barcodes = [], former_skus = [], scale_code }) {
   return scale_code ? [...keys, `l${scale_code}`] : keys;
 }
 
+/** @type {Kits} */
+const NO_KITS = { all: [], onSale: [] };
+
 export class Catalogue {
   /** @type {Map<string, Product>} */
   #byId = new Map();
@@ -117,14 +122,22 @@ export class Catalogue {
   #location = "main";
   #shop;
   #now;
+  #kits;
 
   /**
    * @param {() => {scale_label_layout?: string, scale_label_value?: string} | null | undefined} [shop]
    * @param {() => Date} [now]
+   * @param {() => Kits} [kits]
    */
-  constructor(shop = () => null, now = () => new Date()) {
+  constructor(shop = () => null, now = () => new Date(), kits = () => NO_KITS) {
     this.#shop = shop;
     this.#now = now;
+    this.#kits = kits;
+  }
+
+  /** The kits that are on sale. It stays the same array until they change. */
+  get kits() {
+    return this.#kits().onSale;
   }
 
   get products() {
@@ -214,7 +227,7 @@ export class Catalogue {
   }
 
   /**
-   * Return what a whole barcode, SKU, scale label or former SKU means, in this order.
+   * Return what a whole barcode, SKU, scale label, former SKU or barcode of a kit means, in this order.
    * @param {string} code
    * @param {number} places The decimal places of a price on a label.
    * @returns {Picked | undefined}
@@ -228,8 +241,9 @@ export class Catalogue {
     const label = readScaleLabel(code, this.#shop()?.scale_label_layout);
     const weighed = label && this.#byCode.get(`l${label.scaleCode}`);
     if (!label || !weighed) {
-      const renamed = this.#byCode.get(`f${identityOfSku(code)}`);
-      return renamed && { product: renamed };
+      const isScanned = (/** @type {Product} */ kit) => keys.includes(`b${identityOfBarcode(kit.sku)}`);
+      const other = this.#byCode.get(`f${identityOfSku(code)}`) ?? this.#kits().all.find(isScanned);
+      return other && { product: other };
     }
     if (!label.value) {
       return { product: weighed };
@@ -258,7 +272,7 @@ export class Catalogue {
   }
 
   /**
-   * Return the products with words that begin like those of a text. Whole words of the name come first.
+   * Return the products and kits with words that begin like those of a text. Whole words of the name come first.
    * @param {string} text
    * @param {number} limit The variants of a family count as one.
    */
@@ -267,7 +281,7 @@ export class Catalogue {
     // Chinese, Japanese and Korean names have no spaces, so their words may begin anywhere.
     const beginnings = words.map((word) => (/[\u1100-\u11ff\u2e80-\ud7ff]/.test(word) ? word : ` ${word}`));
     const found = [];
-    for (const product of words.length ? this.#byId.values() : []) {
+    for (const product of words.length ? [...this.#byId.values(), ...this.kits] : []) {
       const { name, all } = this.#wordsOf(product);
       if (beginnings.every((beginning) => all.includes(beginning))) {
         const hits = words.filter((word) => name.includes(` ${word} `)).length;

@@ -63,6 +63,7 @@ export function SlipLines({ till, sale: { slip } }) {
       ),
     ),
     slip.cards.map(({ code, amount }) => figure(`${t("GIFT_CARD")} ${code}`, amount)),
+    slip.kits?.map((name) => h("p", { class: "figure" }, name)),
     slip.promotions?.map(({ name, amount }) => figure(name, `-${amount}`)),
     slip.discounts.map(({ reason, amount }) => figure(t("discount_for", { reason }), `-${amount}`)),
     taxFigures(till, slip),

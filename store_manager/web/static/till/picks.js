@@ -26,10 +26,10 @@ const ALL = "";
 /** A page has one catalogue, and its tiles keep their places from view to view. @type {Shelf | undefined} */
 let pageShelf;
 
-/** Count the basket's pieces and weighings by tile. @param {Cart} cart */
-function countByTile({ basket }) {
+/** Count the basket's pieces, weighings and kits by tile. @param {Cart} cart */
+function countByTile({ basket, priced }) {
   /** @type {Map<string, number>} */
-  const counts = new Map();
+  const counts = new Map(priced.kits.map(({ promotion, count }) => [groupKeyOf({ product_id: promotion.promotion_id }), count]));
   for (const { product, quantity } of basket.lines) {
     const key = groupKeyOf(product);
     counts.set(key, (counts.get(key) ?? 0) + (product.unit ? 1 : quantity));
@@ -72,7 +72,7 @@ export function Picks({ till, cart = till.cart }) {
   const tab = chosenTab !== null && tabs.includes(chosenTab) ? chosenTab : tabs[0];
   const tiles = useMemo(
     () => (tab === FAVOURITES ? [...new Set(favourites.map((id) => shelf.tileOf(id)))] : shelf.tilesOf(tab)),
-    [catalogue.revision, hasAllProducts, tab, favourites],
+    [catalogue.revision, catalogue.kits, hasAllProducts, tab, favourites],
   );
   if (hasAllProducts && catalogue.size === 0) {
     const link =

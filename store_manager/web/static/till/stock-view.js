@@ -39,10 +39,16 @@ const UNLIKELY_PIECES = 10_000;
 
 /** @param {{till: Till, path: string[]}} props */
 export function StockView({ till, path: [id] }) {
-  useScanField(till, {
-    label: t("scan"),
-    onProduct: (productId) => go("stock", till.copy.catalogue.get(productId)?.pack_of ?? productId),
-  });
+  /** @param {string} productId */
+  function onProduct(productId) {
+    const kit = till.promotions.all.find((one) => one.promotion_id === productId);
+    if (kit) {
+      till.say(texts("rewards")("kit_without_stock", { name: kit.name }), "ask");
+    } else {
+      go("stock", till.copy.catalogue.get(productId)?.pack_of ?? productId);
+    }
+  }
+  useScanField(till, { label: t("scan"), onProduct });
   return id ? h(OneStock, { key: `${id} ${till.location}`, till, id }) : h(LowStock, { key: till.location, till });
 }
 

@@ -3,6 +3,7 @@
 import { sum, toDecimal, toUnits } from "../../shared/amounts.js";
 import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
+import { kitsIn } from "./kits.js";
 import { price } from "./pricing.js";
 import { checkCode, findNextStep, offersOf } from "./promotions.js";
 import { fillQuote, isQuoted, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
@@ -148,6 +149,20 @@ export function setQuantity(basket, id, quantity, at) {
     .filter((line) => line.quantity);
   const discounts = basket.discounts.filter((discount) => discount.isOfOrder || quantity || discount.lineId !== id);
   return changed ? asOrderKeeps({ ...basket, lines, discounts }, changed, at) : basket;
+}
+
+/**
+ * Take units of a product out of its last lines.
+ * @param {Basket} basket @param {string} productId @param {number} units @param {Date} at
+ * @returns {Basket}
+ */
+export function takeOut(basket, productId, units, at) {
+  const line = basket.lines.filter(({ product }) => product.product_id === productId).at(-1);
+  if (!line || units === 0) {
+    return basket;
+  }
+  const taken = Math.min(units, line.quantity);
+  return takeOut(setQuantity(basket, line.id, line.quantity - taken, at), productId, units - taken, at);
 }
 
 /**
@@ -334,6 +349,7 @@ export function priceBasket(basket, shop, at) {
     nextStepOf: (/** @type {number} */ index) => findNextStep(goods, offers, index, lineSavings[index] ?? 0n),
     discounts: priced.discounts.slice(quoted.length),
     quoted: quoted.map(({ line }, index) => ({ line, amount: priced.discounts[index] })),
+    kits: kitsIn(lines, offers, priced.savings, places),
     rates,
     pricesIncludeTax: terms.pricesIncludeTax,
     // A server of version 1.0.0 refuses these fields, and its shop has no promotions.

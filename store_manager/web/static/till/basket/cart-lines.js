@@ -9,12 +9,11 @@ import { texts } from "../../ui/texts.js";
 import { nameOf, stockIdOf } from "../catalogue.js";
 import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
-import { now } from "../offline/connection.js";
 import { NoteInput } from "../scan/note-input.js";
 import { NumberInput } from "../scan/number-input.js";
 import { OpenScan } from "../scan/open-scans.js";
 import { takeText } from "../scan/scan-field.js";
-import { MAX_QUANTITY, setQuantity } from "./basket.js";
+import { MAX_QUANTITY } from "./basket.js";
 import { Cart } from "./cart.js";
 import { isQuoted } from "./quoted.js";
 import { describeNextStep } from "./rewards.js";
@@ -157,7 +156,7 @@ function LineControls({ till, cart, line, onDiscount }) {
   /** @param {number} units */
   function set(units) {
     setFailure("");
-    cart.set(setQuantity(cart.basket, line.id, units, now()));
+    cart.setQuantity(line.id, units);
     if (!units) {
       focusField();
     }

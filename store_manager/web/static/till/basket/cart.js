@@ -7,7 +7,9 @@ import { texts } from "../../ui/texts.js";
 import { nameOf, stockIdOf, unitsByStock } from "../catalogue.js";
 import { now } from "../offline/connection.js";
 import { interpret, lacksNumber, meaningOfPick, ScanQueue } from "../scan/scans.js";
-import { add, EMPTY, isEmpty, nameWithGroup, priceBasket, reprice, requestOf } from "./basket.js";
+import { add, EMPTY, isEmpty, nameWithGroup, priceBasket, reprice, requestOf, setQuantity, takeOut } from "./basket.js";
+import { partsOf } from "./kits.js";
+import { problemOf } from "./promotions.js";
 import { withoutQuote } from "./quoted.js";
 import { describeNextStep } from "./rewards.js";
 
@@ -15,14 +17,19 @@ import { describeNextStep } from "./rewards.js";
  * @import {Basket, Customer} from "./basket.js"
  * @import {Picked} from "../catalogue.js"
  * @import {Entry, Meaning} from "../scan/scans.js"
+ * @import {Promotion} from "./promotions.js"
  * @import {Till} from "../till.js"
  */
 
 const t = texts("counter");
 const rewards = texts("rewards");
+const rewards = texts("rewards");
 
 /** Scans within this time share one request for prices and stock. */
 const CHECK_DELAY_MS = 150;
+
+/** Up to so many units of a kit's part, the till asks for the note of each. Beyond that it asks once. */
+const MAX_ASKED_NOTES = 20;
 
 export class Cart {
   basket = EMPTY;
@@ -145,6 +152,23 @@ export class Cart {
     this.reprice();
   }
 
+  /** Set the quantity of a line, and tell the clerk if that breaks up a kit. @param {number} lineId @param {number} units */
+  setQuantity(lineId, units) {
+    const before = this.priced.kits;
+    this.set(setQuantity(this.basket, lineId, units, now()));
+    const countOf = (/** @type {Promotion} */ kit) => this.priced.kits.find((one) => one.promotion === kit)?.count ?? 0;
+    const broken = before.find(({ promotion, count }) => countOf(promotion) < count);
+    if (broken && !this.isEmpty) {
+      this.#till.say(rewards("kit_broken", { name: broken.promotion.name }), "ask");
+    }
+  }
+
+  /** Take the parts of one kit out. @param {Promotion} kit */
+  removeKit(kit) {
+    this.set(partsOf(kit).reduce((left, part) => takeOut(left, part.productId, part.count, now()), this.basket));
+    this.#till.say(rewards("kit_removed", { name: kit.name }));
+  }
+
   /** Correct the price of a line whose product has an open price. @param {number} lineId @param {string} price */
   setPrice(lineId, price) {
     this.set({ ...this.basket, lines: this.basket.lines.map((one) => (one.id === lineId ? { ...one, price } : one)) });
@@ -232,6 +256,8 @@ export class Cart {
       this.#till.say(texts("waiting")("no_open_price", { name: nameOf(entry.pick.product) }), "bad");
     } else if (entry.state === "found" && this.#held) {
       this.pick(entry.pick);
+    } else if (entry.state === "found" && entry.pick.product.kit) {
+      this.#addKits(entry.pick.product.kit, entry.pick.quantity ?? 1);
     } else if (entry.state === "found") {
       this.#add(entry.pick);
     } else if (entry.state === "unknown" || entry.state === "unreachable") {
@@ -245,6 +271,37 @@ export class Cart {
     } else {
       this.#till.say(t(entry.state === "several" ? "choose" : "needs_input", { text: entry.text }), "ask");
     }
+  }
+
+  /** Return why a kit can't go into this basket, or null. @param {Promotion} kit */
+  #findKitProblem(kit) {
+    const { order } = this.basket;
+    const { campaign } = order ?? this.#till.shop;
+    const problem = campaign ? problemOf(kit, campaign) : "order";
+    if (problem) {
+      return order ? "order" : problem;
+    }
+    return partsOf(kit).every(({ productId }) => this.#till.copy.catalogue.get(productId)) ? null : "incomplete";
+  }
+
+  /** Add the parts as if each were scanned, so that one may ask for its serial number. @param {Promotion} kit @param {number} kits */
+  #addKits(kit, kits) {
+    const problem = this.#findKitProblem(kit);
+    if (problem) {
+      return this.#till.say(rewards(`kit_${problem}`, { name: kit.name }), "bad");
+    }
+    const waiting = this.scans.entries.length;
+    for (const { productId, count } of partsOf(kit)) {
+      const product = /** @type {Picked["product"]} */ (this.#till.copy.catalogue.get(productId));
+      const units = count * kits;
+      const picks = product.asks_for_note && units <= MAX_ASKED_NOTES ? units : 1;
+      for (let picked = 0; picked < picks; picked += 1) {
+        this.pick({ product }, units / picks);
+      }
+    }
+    const isComplete = this.scans.entries.length === waiting;
+    const message = rewards(isComplete ? "kit_added" : "kit_waits", { name: kit.name, count: kits });
+    return this.#till.say(message, isComplete ? "good" : "ask");
   }
 
   /** @param {Picked} pick */

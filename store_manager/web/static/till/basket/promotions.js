@@ -101,7 +101,7 @@ function prepare(promotion, places) {
  * @param {Promotion} promotion
  * @param {Occasion} occasion
  */
-function problemOf({ starts_at, ends_at, locations }, { at, location }) {
+export function problemOf({ starts_at, ends_at, locations }, { at, location }) {
   if (ends_at && Date.parse(ends_at) <= Number(at)) {
     return "ended";
   }

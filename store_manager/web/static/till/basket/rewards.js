@@ -11,6 +11,7 @@ import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
+import { KitFigures } from "./kit-figures.js";
 import { pointsEarned } from "./points.js";
 import { checkCode } from "./promotions.js";
 import { percentOf } from "./shares.js";
@@ -51,7 +52,8 @@ export function Rewards({ till, cart = till.cart }) {
     iconButton("close", texts("counter")("remove", { name: t("code_named", { code }) }), () =>
       cart.set({ ...basket, codes: basket.codes?.filter((one) => one !== code) }),
     );
-  const savings = priced.savings.map(({ promotionId, name, code, amount }) =>
+  const ofOtherOffers = priced.savings.filter((one) => !priced.kits.some((kit) => kit.promotion.promotion_id === one.promotionId));
+  const savings = ofOtherOffers.map(({ promotionId, name, code, amount }) =>
     h(
       "p",
       { key: promotionId, class: "figure saving" },
@@ -75,6 +77,7 @@ export function Rewards({ till, cart = till.cart }) {
     "div",
     { class: "rewards" },
     cart === till.cart && till.totalNotice && h(Notice, { kind: "warn" }, till.totalNotice),
+    h(KitFigures, { till, cart }),
     savings,
     idleCodes,
     basket.customer && !cart.isReturn && h(Points, { till, cart, customer: basket.customer }),

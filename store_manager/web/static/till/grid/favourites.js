@@ -31,7 +31,9 @@ export function useArrangement(till, shelf) {
 
   /** @param {Tile} tile */
   function add(tile) {
-    if (idOf(tile)) {
+    if (tile.products.length === 0) {
+      till.say(t("not_on_sale"), "bad");
+    } else if (idOf(tile)) {
       till.say(t("is_favourite", { name: tile.name }));
     } else if (present.length >= MAX_FAVOURITES) {
       till.say(t("too_many", { count: MAX_FAVOURITES }), "bad");

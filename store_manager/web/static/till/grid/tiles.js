@@ -1,4 +1,4 @@
-// What the grid shows: one tile for each product or family, in an order that stays.
+// What the grid shows: one tile for each product, family or kit, in an order that stays.
 
 import { groupKeyOf } from "../../shared/families.js";
 import { compare } from "../../shared/sizes.js";
@@ -58,6 +58,8 @@ export class Shelf {
   /** The keys of the tiles that each category has had. @type {Map<string, Set<string>>} */
   #categories = new Map();
   #revision = -1;
+  /** @type {Product[]} */
+  #kits = [];
   #isComplete = false;
   /** The hue of each category, in the order of the tabs. @type {Map<string, number>} */
   hues = new Map();
@@ -76,14 +78,16 @@ export class Shelf {
 
   /** Follow the changes of the catalogue. @param {boolean} isComplete */
   update(isComplete) {
+    const { kits } = this.#catalogue;
     if (isComplete !== this.#isComplete) {
       this.#tiles.clear();
       this.#categories.clear();
-    } else if (this.#revision === this.#catalogue.revision) {
+    } else if (this.#revision === this.#catalogue.revision && this.#kits === kits) {
       return;
     }
     [this.#revision, this.#isComplete] = [this.#catalogue.revision, isComplete];
-    const { products } = this.#catalogue;
+    this.#kits = kits;
+    const products = [...this.#catalogue.products, ...kits];
     const present = foldFamilies(products);
     for (const [key, tile] of this.#tiles) {
       this.#tiles.set(key, present.get(key) ?? { ...tile, products: [] });
@@ -117,7 +121,7 @@ export class Shelf {
 
   /** Return the tile of a product, which may be that of its family. @param {string} productId @returns {Tile} */
   tileOf(productId) {
-    const product = this.#catalogue.get(productId);
+    const product = this.#catalogue.get(productId) ?? this.#kits.find((kit) => kit.product_id === productId);
     const known = product ?? this.#families()?.find((one) => one.product_id === productId);
     return (known && this.#tiles.get(groupKeyOf(known))) ?? { key: productId, name: "", products: [] };
   }

@@ -12,7 +12,7 @@ const MAX_LOOK_UPS = 4;
 const FORMAT = 4;
 
 export class CatalogueCopy {
-  catalogue = new Catalogue(shop, now);
+  catalogue;
   /** The units that could be sold when the server was last asked, by product. @type {Map<string, number>} */
   available = new Map();
   /** @type {Set<string>} */
@@ -36,8 +36,10 @@ export class CatalogueCopy {
    * @param {import("./storage.js").Table<string>} table
    * @param {import("./connection.js").Connection} connection
    * @param {() => void} onChange
+   * @param {() => import("../catalogue.js").Kits} [kits]
    */
-  constructor(table, connection, onChange) {
+  constructor(table, connection, onChange, kits) {
+    this.catalogue = new Catalogue(shop, now, kits);
     this.#table = table;
     this.#connection = connection;
     this.#onChange = onChange;

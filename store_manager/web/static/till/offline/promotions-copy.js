@@ -4,6 +4,9 @@
 
 import { call, serverNow } from "../../ui/api.js";
 import { may, shop } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { asProduct } from "../basket/kits.js";
+import { problemOf } from "../basket/promotions.js";
 
 /** @typedef {import("../basket/basket.js").Campaign["promotions"]} Promotions */
 
@@ -12,6 +15,8 @@ export class PromotionsCopy {
   all = [];
   inUse = { promotions: this.all, at: serverNow() };
   #shopVersion = -1;
+  /** @type {(import("../catalogue.js").Kits & {of: unknown, location: string}) | undefined} */
+  #kits;
   #table;
   #connection;
 
@@ -60,6 +65,17 @@ export class PromotionsCopy {
     return (
       this.inUse.promotions !== this.all || this.all.some((one) => isPassed(one.starts_at) || isPassed(one.ends_at))
     );
+  }
+
+  /** Return the kits among the promotions in use, in the form of products. @param {string} location */
+  kitsAt(location) {
+    const { inUse } = this;
+    if (!this.#kits || this.#kits.of !== inUse || this.#kits.location !== location) {
+      const all = inUse.promotions.filter((one) => one.barcode).map((kit) => asProduct(kit, texts("rewards")("kits")));
+      const onSale = all.filter(({ kit }) => kit && !problemOf(kit, { at: inUse.at, location }));
+      this.#kits = { of: inUse, location, all, onSale };
+    }
+    return this.#kits;
   }
 
   renew() {

@@ -16,6 +16,7 @@ import { nameOf } from "../catalogue.js";
  * @property {{name: string, note?: string | undefined, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
  * @property {{name: string, amount: string}[]} [promotions]
  * @property {string | undefined} [customer] The name, if the customer's group has saved something.
+ * @property {string[]} [kits] The names of those that save nothing. The others are among the `promotions`.
  * @property {number} [points] What the customer has earned.
  * @property {{reason: string, amount: string}[]} discounts
  * @property {{code: string, percent: string, amount: string}[]} taxes
@@ -53,6 +54,9 @@ export function slipOf(basket, priced, paid, places) {
     })),
     promotions: priced.savings.map((one) => ({ name: one.name, amount: amount(one.amount) })),
     customer: hasGroupSaving ? basket.customer?.name : undefined,
+    kits: priced.kits
+      .filter(({ promotion }) => !priced.savings.some((one) => one.promotionId === promotion.promotion_id))
+      .map(({ promotion }) => promotion.name),
     points: pointsEarned(basket, priced, paid, places),
     discounts: [
       ...basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),

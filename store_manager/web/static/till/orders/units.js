@@ -8,6 +8,7 @@ import { Keypad } from "../../ui/keypad.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { iconButton } from "../icons.js";
+import { useReturnedKits } from "./returned-kits.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
 /** @import { Line, Order, Units } from "../../shared/orders/refunds.js" */
@@ -46,6 +47,26 @@ export const chosenUnits = (order, values, available) =>
     .map((line) => ({ line, quantity: unitsOf(line, values) }))
     .filter(({ line, quantity }) => quantity > 0 && quantity <= available(line));
 
+/**
+ * Return a form's values in which these parts are chosen too, or null if the order has too few of them left.
+ * @param {Order} order @param {Available} available @param {Values} values @param {{productId: string, count: number}[]} parts
+ */
+export function withParts(order, available, values, parts) {
+  const chosen = { ...values };
+  for (const { productId, count } of parts) {
+    let missing = count;
+    for (const line of order.lines.filter((one) => one.product_id === productId)) {
+      const added = Math.max(0, Math.min(missing, available(line) - unitsOf(line, values)));
+      chosen[nameOf(line)] = unitsInput(unitsOf(line, values) + added, line);
+      missing -= added;
+    }
+    if (missing > 0) {
+      return null;
+    }
+  }
+  return chosen;
+}
+
 /** Return a text that changes with the chosen units. @param {Units[]} chosen */
 export const contentsOf = (chosen) => chosen.map(({ line, quantity }) => `${line.line}:${quantity}`).join();
 
@@ -63,7 +84,7 @@ export const namedLine = ({ line, quantity }) => ({
  * @param {Order} props.order
  * @param {FormState} props.form
  * @param {Available} props.available
- * @param {boolean} [props.opensPacks]
+ * @param {boolean} [props.opensPacks] For goods that come back. Whole kits can then be chosen too.
  * @param {boolean} [props.hasFocus] Whether a dialog begins in the first quantity.
  * @param {(line: Line) => ComponentChildren} [props.drawBelow]
  * @param {ComponentChildren} [props.children] A button above the lines.
@@ -71,6 +92,7 @@ export const namedLine = ({ line, quantity }) => ({
 export function UnitFields({ order, form, available, opensPacks, hasFocus = true, drawBelow, children }) {
   const [typing, setTyping] = useState({ name: "", field: "" });
   const lines = order.lines.filter((line) => available(line) > 0);
+  const kits = useReturnedKits(opensPacks ? order : null, form, (values, parts) => withParts(order, available, values, parts));
 
   /** @param {Line} line @param {number} index */
   function drawLine(line, index) {
@@ -122,11 +144,12 @@ export function UnitFields({ order, form, available, opensPacks, hasFocus = true
   const toggle = () => form.set(typedUnits(order, isAll ? () => 0 : available));
   return h(
     "div",
-    { class: "unit-fields" },
+    { class: "unit-fields", onKeyDown: kits.onKeyDown },
     h(
       "div",
       { class: "unit-tools" },
       children,
+      kits.buttons,
       h("button", { type: "button", class: "bare", onClick: toggle }, t(isAll ? "choose_none" : "choose_all")),
     ),
     lines.map(drawLine),
