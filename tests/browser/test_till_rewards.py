@@ -232,3 +232,39 @@ def test_an_even_swap_keeps_the_saving_of_a_three_for_two(page, site, tea):
     new = orders_of(site, tea)[-1]
     assert (new["total"], [one["method"] for one in new["entries"]]) == ("15.33", ["STORE_CREDIT"])
     assert site.get(f"/orders/{sale['order_id']}")["paid_back"] == "15.33"
+
+
+def test_an_owner_makes_a_kit_which_the_till_sells_by_its_parts_and_takes_back(page, site, tea):
+    kettle = site.product(7, price="25.00", asks_for_note=True)
+    page.open("/office#/promotions/kit")
+    page.fill("Name", "Starter set")
+    page.click("Add products")
+    for count, product in ((1, tea), (2, tea), (1, kettle)):
+        page.fill("Scan a barcode, or type a name", product["barcode"] + Keys.ENTER)
+        page.see(f"{count} \u00d7 {product['name']}")
+    page.click("Done")
+    page.fill("Price of the kit", "46")
+    page.click("Create the promotion")
+    page.see("Parts together $45.00", "Kits in stock 7", "The parts cost only 45.00. Lower the price")
+    page.fill("Price of the kit", "39")
+    page.check("kit")
+    page.click("Create the promotion")
+    page.row("Starter set")
+    [kit] = site.get("/promotions")["promotions"]
+
+    open_counter(page)
+    for serial in ("SN-A", "SN-B"):
+        scan(page, kit["barcode"])
+        page.fill("Note or serial number", serial + Keys.ENTER)
+    page.see("2 \u00d7 Starter set for $78.00")
+    page.click("Remove one Starter set")
+    total_is(page, "$44.85")
+    page.see_no("SN-B")
+    pay(page)
+    page.see("Sale complete", "Starter set -$6.00")
+
+    page.open(f"/counter#/orders/{booked(site, tea)['order_id']}")
+    page.click("Return")
+    page.see("+ 1 Starter set")
+    page.type(kit["barcode"], Keys.ENTER)
+    page.wait(lambda: "$44.85" in page.dialog(), "the refund of the whole kit")

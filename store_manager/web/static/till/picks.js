@@ -29,7 +29,9 @@ let pageShelf;
 /** Count the basket's pieces, weighings and kits by tile. @param {Cart} cart */
 function countByTile({ basket, priced }) {
   /** @type {Map<string, number>} */
-  const counts = new Map(priced.kits.map(({ promotion, count }) => [groupKeyOf({ product_id: promotion.promotion_id }), count]));
+  const counts = new Map(
+    priced.kits.map(({ promotion, count }) => [groupKeyOf({ product_id: promotion.promotion_id }), count]),
+  );
   for (const { product, quantity } of basket.lines) {
     const key = groupKeyOf(product);
     counts.set(key, (counts.get(key) ?? 0) + (product.unit ? 1 : quantity));

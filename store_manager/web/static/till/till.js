@@ -66,7 +66,12 @@ export class Till {
   #database = new Database(NAME, ["sales", "parked", "copies"]);
   parking = new Parking(this.#database.table("parked"), this);
   connection = new Connection(this.changed);
-  copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice(), () => this.promotions.kitsAt(this.location));
+  copy = new CatalogueCopy(
+    this.#database.table("copies"),
+    this.connection,
+    () => this.#reprice(),
+    () => this.promotions.kitsAt(this.location),
+  );
   promotions = new PromotionsCopy(this.#database.table("copies"), this.connection);
   #knownDatabase = new Database(`${NAME}/known`, ["lists", "units"]);
   lastKnown = new LastKnown(this.#knownDatabase.table("lists"), this.#knownDatabase.table("units"), sourceOf(this));

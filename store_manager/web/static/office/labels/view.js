@@ -22,7 +22,7 @@ import { showPrice } from "../goods/units.js";
 import { OwnBarcodes } from "./own-barcodes.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
-/** @typedef {{ product: Product, typed: string }} Line */
+/** @typedef {{ product: Product & { isKit?: boolean }, typed: string }} Line */
 
 const t = texts("labels");
 export const MAX_LABELS = 1000;
@@ -31,9 +31,13 @@ const PAPER_KEY = "store-manager.label-paper";
 /** How many labels each paper has on a page. Their sizes are in labels.css. @type {Record<string, number>} */
 const PAPERS = { letter: 30, a4: 24, roll: 1 };
 
-/** @param {import("../../ui/routes.js").Route} route The route may name one product, the ticked products, or an arrival. */
+/** @param {import("../../ui/routes.js").Route} route The route may name one product, the ticked products, a kit, or an arrival. */
 export function View({ parts: [product_id], query }) {
   const first = useLoad(async () => {
+    const kitId = query.get("kit");
+    if (kitId) {
+      return [{ product: await readKit(kitId), typed: "1" }];
+    }
     if (query.has("product")) {
       const catalogue = await refreshCatalogue();
       return query
@@ -50,6 +54,12 @@ export function View({ parts: [product_id], query }) {
     return (await Promise.all(product_id ? read : read.map((one) => one.catch(unlessGone)))).flat();
   }, [product_id, String(query)]);
   return loaded(first, (lines) => h(Labels, { key: String(query), first: lines }));
+}
+
+/** Return what a label shows of a kit, in the form of a product. @param {string} promotion_id */
+async function readKit(promotion_id) {
+  const { name, barcode, price } = await call("GET", "/promotions/{promotion_id}", { path: { promotion_id } });
+  return /** @type {Line["product"]} */ ({ product_id: promotion_id, name, sku: barcode, barcode, price, isKit: true });
 }
 
 /** @param {unknown} error @returns {Line[]} */
@@ -207,16 +217,17 @@ function sheets(lines, paper, location) {
   return h("div", { class: `label-pages ${paper}` }, pages);
 }
 
-/** @param {Product} product */
+/** @param {Line["product"]} product */
 function label(product) {
   const price = !product.open_price && showPrice(salePriceOf(product) ?? product.price, product);
   // A page reuses a picture of the same address and mode. Another mode loads it again once the product has a barcode.
   const crossOrigin = product.barcode ? "anonymous" : undefined;
+  const owner = `${product.isKit ? "/promotions" : "/products"}/${product.product_id}`;
   return h(
     "div",
     { class: "label" },
     h("span", { class: "label-name" }, nameOf(product)),
-    h("img", { crossOrigin, src: url(`/products/${product.product_id}/barcode.svg`), alt: "" }),
+    h("img", { crossOrigin, src: url(`${owner}/barcode.svg`), alt: "" }),
     h("div", { class: "label-foot" }, h("span", null, product.barcode ?? product.sku), h("strong", null, price)),
   );
 }

@@ -81,6 +81,8 @@ export function List() {
         ActionMenu,
         { name: texts("list")("actions") },
         mayEdit && h("a", { href: href("products", "edits") }, t("edits")),
+        may("create_promotion") &&
+          h("a", { href: `${href("promotions")}?status=kits` }, texts("promotions")("show_kits")),
         may("restore_product") && may("list_changes") && h("a", { href: href("products", "retired") }, t("retired")),
       ),
       may("create_product") &&

@@ -1,6 +1,7 @@
 // One form for every sort of promotion. A change sends only what differs, so a colleague's other changes stay.
 
 import { call, callOnce } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
 import { Field, Form, readField, useForm } from "../../ui/form.js";
 import { decimalInput, fromShopClock } from "../../ui/formats.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
@@ -11,9 +12,11 @@ import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { makeBarcode } from "../labels/own-barcodes.js";
 import { columns } from "../record.js";
 import { opener, Section } from "../section.js";
 import { Chosen, GoodsDialog } from "./goods.js";
+import { KitFigures, KitParts, KitPartsDialog } from "./kit.js";
 import { ALL_GOODS, dealOf, firstParts, goodsOf, SORTS, termsOf } from "./sorts.js";
 import { clockOf, describe, describeDates, describeLimits, leastAmount, useProductNames } from "./words.js";
 
@@ -36,6 +39,9 @@ const NUMBERS = {
   paid: { kind: "whole", required: true, min: 1 },
   count: { kind: "whole", required: true, min: 1, max: 1000 },
 };
+
+/** A scanner ends a barcode with Enter, which must not send the form. @param {KeyboardEvent} event */
+const stayOnEnter = (event) => event.key === "Enter" && event.preventDefault();
 
 /** @param {Part[]} parts */
 const countsOf = (parts) => Object.fromEntries(parts.map((part, index) => [`count${index}`, part.count]));
@@ -68,20 +74,27 @@ const isAt = (promotion, location) =>
 /** Return what is typed so far as a deal, or null while a number is missing. @param {Values} values @param {Part[]} parts @returns {Deal | null} */
 function readDeal(values, parts) {
   const { sort, by } = values;
-  const needed = { each: [by], spend: [by, "minimum"], multi: ["paid"], get: ["percent"], bundle: ["price"] };
+  const needed = {
+    each: [by],
+    spend: [by, "minimum"],
+    multi: ["paid"],
+    get: ["percent"],
+    bundle: ["price"],
+    kit: ["price"],
+  };
   /** @param {string} name @param {unknown} typed @returns {any} */
   const read = (name, typed) => readField({ name, label: "", ...NUMBERS[name] }, typed).value ?? null;
   const numbers = Object.fromEntries(needed[/** @type {Sort} */ (sort)].map((one) => [one, read(one, values[one])]));
   const isGroup = sort !== "each" && sort !== "spend";
   const counted = parts.map((part, at) => ({ ...part, count: isGroup ? read("count", values[`count${at}`]) : 1 }));
-  if ([...Object.values(numbers), ...counted.map((part) => part.count)].includes(null)) {
+  if (parts.length === 0 || [...Object.values(numbers), ...counted.map((part) => part.count)].includes(null)) {
     return null;
   }
   const percent = numbers.percent ? Number(numbers.percent) : null;
   return { amount: null, price: null, minimum: null, paid: null, ...numbers, percent, sort, parts: counted };
 }
 
-/** Return the dates, locations and code. A day that was not changed keeps its time. @param {Values} values @param {Promotion} [before] */
+/** Return the dates, locations, code and barcode. A day that was not changed keeps its time. @param {Values} values @param {Promotion} [before] */
 function readLimits(values, before) {
   const opened = valuesOf(before, undefined);
   /** @param {string} name @param {string | null | undefined} stored @param {number} laterMs */
@@ -95,12 +108,14 @@ function readLimits(values, before) {
   const codes = allLocations().map((one) => one.location);
   const locations = codes.filter((code) => values[`at_${code}`]);
   const isAsBefore = before && codes.every((code) => values[`at_${code}`] === opened[`at_${code}`]);
+  const isKit = values.sort === "kit";
   return {
     starts_at: momentOf("first_day", before?.starts_at, 0),
     ends_at: momentOf("last_day", before?.ends_at, DAY_MS),
     locations: isAsBefore ? before.locations : locations.length < codes.length ? locations : [],
-    code: /** @type {string | null} */ (values.code?.trim().toUpperCase() || null),
-    exclusion_group: /** @type {string | null} */ (values.exclusion_group?.trim() || null),
+    code: /** @type {string | null} */ ((!isKit && values.code?.trim().toUpperCase()) || null),
+    exclusion_group: /** @type {string | null} */ ((!isKit && values.exclusion_group?.trim()) || null),
+    barcode: /** @type {string | null} */ (isKit ? values.barcode : null),
   };
 }
 
@@ -116,17 +131,22 @@ function findContradiction(values) {
   return isChain() && !boxes.some((name) => values[name]) ? [boxes[0], "no_location"] : null;
 }
 
-/** @param {{ promotion: Promotion | undefined }} props */
-export function PromotionForm({ promotion }) {
+/** @param {{ promotion: Promotion | undefined, firstSort?: Sort }} props */
+export function PromotionForm({ promotion, firstSort = "each" }) {
   const stored = promotion && dealOf(promotion);
-  const [initial] = useState(() => valuesOf(promotion, stored));
+  const [initial] = useState(() => ({
+    ...valuesOf(promotion, stored),
+    sort: stored?.sort ?? firstSort,
+    barcode: promotion?.barcode ?? makeBarcode(),
+  }));
   const form = useForm(initial);
-  const [initialParts] = useState(stored?.parts ?? firstParts("each", ALL_GOODS));
+  const [initialParts] = useState(stored?.parts ?? firstParts(firstSort, ALL_GOODS));
   const [parts, setParts] = useState(initialParts);
   useLeaveQuestion(form.values !== initial || parts !== initialParts);
   const [choosing, setChoosing] = useState(/** @type {number | null} */ (null));
   useProductNames(parts.flatMap((part) => part.products));
   const { sort, by } = form.values;
+  const isKit = sort === "kit";
 
   /** @param {Part[]} changed */
   function arrange(changed) {
@@ -140,7 +160,7 @@ export function PromotionForm({ promotion }) {
     const chosen = /** @type {Sort} */ (currentTarget.value);
     const keptPercent = ["each", "spend"].includes(sort) ? form.values.percent : "";
     form.set({ sort: chosen, percent: chosen === "get" ? "100" : keptPercent });
-    arrange(firstParts(chosen, parts[0]));
+    arrange(firstParts(chosen, parts[0] ?? ALL_GOODS));
   }
 
   /** What the customer gets follows what the customer buys, until it is chosen. @param {number} index @returns {(goods: Goods) => void} */
@@ -153,6 +173,9 @@ export function PromotionForm({ promotion }) {
 
   /** @param {Values} values */
   async function onSubmit(values) {
+    if (parts.length === 0) {
+      throw new Mistake(t("kit_no_parts"));
+    }
     const [deal, contradiction] = [readDeal(form.values, parts), findContradiction(values)];
     if (contradiction || !deal) {
       return contradiction && form.fail(contradiction[0], t(contradiction[1]));
@@ -208,6 +231,10 @@ export function PromotionForm({ promotion }) {
     multi: [field("count0", { ...NUMBERS.count, label: t("bought"), min: 2 }), field("paid", { hint: t("paid_hint") })],
     get: [field("percent", { hint: t("percent_hint") })],
     bundle: [field("price")],
+    kit: [
+      field("price", { label: t("kit_price") }),
+      field("barcode", { required: true, maxLength: 48, hint: t("barcode_hint"), onKeyDown: stayOnEnter }),
+    ],
   }[/** @type {Sort} */ (sort)];
   const addPart = () => arrange([...typedParts, ...firstParts("bundle", ALL_GOODS)]);
   const [deal, limits] = [readDeal(form.values, parts), readLimits(form.values, promotion)];
@@ -229,34 +256,43 @@ export function PromotionForm({ promotion }) {
           { title: t("what") },
           field("name", { required: true, maxLength: 60, hint: t("name_hint") }),
           field("sort", { kind: "radio", options: SORTS.map((one) => [one, t(`sort_${one}`)]), onInput: changeSort }),
-          parts.map(drawPart),
+          isKit
+            ? h(KitParts, { parts: typedParts, onChange: arrange, onAdd: () => setChoosing(0) })
+            : parts.map(drawPart),
           sort === "bundle" && parts.length < MAX_PARTS && h("div", null, opener(t("add_part"), addPart)),
           h("div", { class: "columns deal-numbers" }, numbers),
         ),
-        h(
-          Section,
-          { title: t(isChain() ? "when_where" : "when") },
+        [
+          isKit && h(KitFigures, { parts: typedParts, price: form.values.price, locations: limits.locations }),
           h(
-            "div",
-            { class: "columns" },
-            field("first_day", { kind: "date", hint: t("first_day_hint") }),
-            field("last_day", { kind: "date", hint: t("last_day_hint") }),
-            field("code", { maxLength: 32, autocapitalize: "characters", hint: t("code_hint") }),
-            field("exclusion_group", { maxLength: 60, hint: t("exclusion_group_hint") }),
-          ),
-          isChain() &&
+            Section,
+            { title: t(isChain() ? "when_where" : "when") },
             h(
-              "fieldset",
-              { class: "deal-part" },
-              h("legend", null, t("locations")),
-              openLocations().map(({ location, name }) =>
-                h(Field, { name: `at_${location}`, label: name || location, kind: "checkbox" }),
-              ),
+              "div",
+              { class: "columns" },
+              field("first_day", { kind: "date", hint: t("first_day_hint") }),
+              field("last_day", { kind: "date", hint: t("last_day_hint") }),
+              !isKit && field("code", { maxLength: 32, autocapitalize: "characters", hint: t("code_hint") }),
+              !isKit && field("exclusion_group", { maxLength: 60, hint: t("exclusion_group_hint") }),
             ),
-        ),
+            isChain() &&
+              h(
+                "fieldset",
+                { class: "deal-part" },
+                h("legend", null, t("locations")),
+                openLocations().map(({ location, name }) =>
+                  h(Field, { name: `at_${location}`, label: name || location, kind: "checkbox" }),
+                ),
+              ),
+          ),
+        ],
       ),
     ),
     choosing !== null &&
+      isKit &&
+      h(KitPartsDialog, { parts: typedParts, onChange: arrange, onClose: () => setChoosing(null) }),
+    choosing !== null &&
+      !isKit &&
       h(GoodsDialog, { goods: parts[choosing], onChange: changeGoods(choosing), onClose: () => setChoosing(null) }),
   );
 }

@@ -14,6 +14,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
 import { icon } from "../icons.js";
+import { useKitWarnings } from "./kit.js";
 import { Report } from "./report.js";
 import { Rules } from "./rules.js";
 import { dealOf } from "./sorts.js";
@@ -23,7 +24,7 @@ import { describe, describeDates, describeLimits, MAX_NAMED, statusMark, useProd
 
 const t = texts("promotions");
 
-const STATUSES = ["open", "ended"];
+const STATUSES = ["open", "kits", "ended"];
 
 /** @type {Record<string, import("../icons.js").IconName | undefined>} */
 const ICON_OF_SORT = { each: "products", bundle: "bag", spend: "payments" };
@@ -35,11 +36,15 @@ export function Overview() {
   const goods = all.flatMap((one) => [one, ...one.parts]);
   useProductNames(goods.flatMap(({ products }) => (products.length > MAX_NAMED ? [] : products)));
 
-  // A saving from a minimum spend comes last wherever it stands.
+  // Kits come first and a saving from a minimum spend last, wherever they stand.
   const open = all.filter((one) => one.status !== "ENDED").sort((one, other) => rankOf(one) - rankOf(other));
   const ended = all.filter((one) => one.status === "ENDED").reverse();
-  const rows = (state.values.status === "ended" ? ended : open).filter((one) =>
-    hasWords(state.words, [one.name, one.code, describe(dealOf(one))]),
+  const warningOf = useKitWarnings(all);
+  const showsKits = state.values.status === "kits";
+  const kits = [...open, ...ended].filter((one) => one.barcode);
+  const lacksKits = showsKits && kits.length === 0;
+  const rows = (showsKits ? kits : state.values.status === "ended" ? ended : open).filter((one) =>
+    hasWords(state.words, [one.name, one.code, one.barcode, describe(dealOf(one))]),
   );
   const showsOrder = !state.isFiltered && open.length > 1;
 
@@ -58,26 +63,33 @@ export function Overview() {
     const { name } = promotion;
     const label = place > 0 ? t("move_up", { name }) : t("move_down", { name });
     return (
-      later && h(Action, { run, class: "quiet move-promotion", "aria-label": label }, icon(place > 0 ? "up" : "down"))
+      later &&
+      !promotion.barcode &&
+      h(Action, { run, class: "quiet move-promotion", "aria-label": label }, icon(place > 0 ? "up" : "down"))
     );
   }
 
   const options = STATUSES.map((one) => [one, t(`show_${one}`)]);
   return [
-    h(Heading, { title: t("title") }, linkButton(href("promotions", "new"), t("new"), true)),
+    h(
+      Heading,
+      { title: t("title") },
+      linkButton(href("promotions", showsKits ? "kit" : "new"), t(showsKits ? "new_kit" : "new"), true),
+    ),
     list({
       label: t("title"),
-      state,
+      state: lacksKits ? { ...state, isFiltered: false } : state,
       search: t("search"),
       chips: h(Chip, { label: t("status"), options, ...state.bind("status") }),
       rows: { ...load, data: load.data && rows },
       keyOf: (one) => one.promotion_id,
       linkTo: (one) => href("promotions", one.promotion_id),
-      empty:
-        ended.length > 0
+      empty: lacksKits
+        ? h(Empty, { title: t("no_kits"), text: t("no_kits_text") })
+        : ended.length > 0
           ? h(Empty, { title: t("none_open"), text: t("ended", { count: ended.length }) })
           : h(Empty, { title: t("none"), text: t("none_text") }),
-      summary: showsOrder && [t("order_hint"), open.some(rankOf) && ` ${t("spend_hint")}`],
+      summary: showsOrder && [t("order_hint"), open.some(({ kind }) => kind === "spend") && ` ${t("spend_hint")}`],
       pictureOf: (one) => h("span", { class: "kind-icon deal-icon" }, icon(ICON_OF_SORT[dealOf(one).sort] ?? "gift")),
       wraps: true,
       columns: [
@@ -95,7 +107,7 @@ export function Overview() {
           note: limitsOf,
           brief: briefTerms,
         },
-        { title: t("status"), place: "figure", cell: statusMark },
+        { title: t("status"), place: "figure", cell: (one) => warningOf(one) ?? statusMark(one) },
         showsOrder && { title: t("order"), place: "action", cell: moveButton },
       ],
     }),
@@ -118,4 +130,4 @@ function briefTerms(promotion) {
 }
 
 /** @param {Promotion} promotion */
-const rankOf = ({ kind }) => Number(kind === "spend");
+const rankOf = ({ kind, barcode }) => (barcode ? -1 : Number(kind === "spend"));

@@ -1,7 +1,7 @@
-// The five sorts of promotions that an owner knows, and how they map onto the three kinds of the API. No DOM.
+// The sorts of promotions that an owner knows, and how they map onto the three kinds of the API. No DOM.
 
 /**
- * @typedef {"each" | "multi" | "get" | "bundle" | "spend"} Sort
+ * @typedef {"each" | "multi" | "get" | "bundle" | "kit" | "spend"} Sort
  * @typedef {{ categories: string[], families: string[], products: string[] }} Goods With three empty lists, all goods.
  * @typedef {Goods & { count: number, isReduced: boolean }} Part `count` has a meaning only in a group.
  *
@@ -19,7 +19,7 @@
  */
 
 /** @type {Sort[]} */
-export const SORTS = ["each", "multi", "get", "bundle", "spend"];
+export const SORTS = ["each", "multi", "get", "bundle", "kit", "spend"];
 
 /** @type {Goods} */
 export const ALL_GOODS = { categories: [], families: [], products: [] };
@@ -32,11 +32,14 @@ export const countNamed = ({ categories, families, products }) => categories.len
 
 /** Return the parts with which a sort begins. @param {Sort} sort @param {Goods} goods @returns {Part[]} */
 export function firstParts(sort, goods) {
+  if (sort === "kit") {
+    return [];
+  }
   const first = { ...goodsOf(goods), count: sort === "multi" ? 3 : 1, isReduced: false };
   return sort === "get" ? [first, { ...first, isReduced: true }] : [first];
 }
 
-/** @param {Terms} terms @returns {Deal} */
+/** @param {Terms & { barcode?: string | null }} terms @returns {Deal} */
 export function dealOf(terms) {
   const { kind, percent, amount, price, minimum, parts } = terms;
   const values = { percent, amount, price, minimum, paid: null };
@@ -46,7 +49,7 @@ export function dealOf(terms) {
   const plain = parts.map((part) => ({ ...goodsOf(part), count: part.count, isReduced: false }));
   const paid = parts.reduce((total, part) => total + part.count, 0) - (terms.discounted ?? 0);
   if (price !== null) {
-    return { ...values, sort: "bundle", parts: plain };
+    return { ...values, sort: terms.barcode ? "kit" : "bundle", parts: plain };
   }
   if (parts.length === 1 && percent === 100 && paid > 0) {
     return { ...values, sort: "multi", parts: plain, paid };
@@ -71,7 +74,7 @@ export function termsOf({ sort, parts, percent, amount, price, minimum, paid }) 
     return { ...none, ...goodsOf(parts[0]), kind: sort, percent, amount, minimum: sort === "spend" ? minimum : null };
   }
   const group = { ...none, parts: parts.map((part) => ({ ...goodsOf(part), count: part.count })) };
-  if (sort === "bundle") {
+  if (sort === "bundle" || sort === "kit") {
     return { ...group, kind: "group", price };
   }
   if (sort === "multi") {

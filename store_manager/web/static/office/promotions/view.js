@@ -11,6 +11,7 @@ import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { linkButton } from "../consignments/parts.js";
 import { figureOf, loadedRecord, RecordPage } from "../record.js";
 import { ALL, named } from "../scope.js";
 import { PromotionForm } from "./form.js";
@@ -27,6 +28,13 @@ const toList = () => [href("promotions"), t("title")];
 export function View({ parts: [id] }) {
   if (id === "new") {
     return h(RecordPage, { title: t("new"), back: toList() }, h(PromotionForm, { promotion: undefined }));
+  }
+  if (id === "kit") {
+    return h(
+      RecordPage,
+      { title: t("new_kit"), back: toList() },
+      h(PromotionForm, { key: id, promotion: undefined, firstSort: "kit" }),
+    );
   }
   return id ? h(OnePromotion, { key: id, id }) : h(Overview, null);
 }
@@ -62,6 +70,7 @@ function OnePromotion({ id }) {
         back: toList(),
         title: name,
         marks: statusMark(promotion),
+        actions: promotion.barcode && linkButton(`${href("labels")}?kit=${id}`, t("kit_labels")),
         menu: [
           promotion.status === "RUNNING" && h(Action, { run: endNow }, t("end")),
           may("delete_promotion") && h(Action, { run: remove, class: "danger" }, t("delete")),

@@ -64,8 +64,8 @@ export function describe(deal) {
   const { sort, parts, percent, price, minimum, paid } = deal;
   const goods = countNamed(parts[0]) ? nameGoods(parts[0]) : "";
   const values = { goods, saving: nameSaving(deal), minimum: money(minimum ?? 0), bought: parts[0].count, paid };
-  if (sort === "bundle") {
-    return t("says_bundle", { parts: nameParts(parts), price: money(price ?? 0) });
+  if (sort === "bundle" || sort === "kit") {
+    return t(`says_${sort}`, { parts: nameParts(parts), price: money(price ?? 0) });
   }
   if (sort === "get") {
     const [bought, got] = [false, true].map((wanted) => nameParts(parts.filter((one) => one.isReduced === wanted)));

@@ -1,6 +1,7 @@
-// Finds the pages of the back office by their titles: the entries of the menu, and the single reports.
+// Finds the pages of the back office by their titles: the entries of the menu, the kits, and the single reports.
 
 import { plain } from "../../shared/plain-text.js";
+import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { allowedReports } from "../reports/names.js";
 import { allowedViews, linksTo, viewNamed } from "../views.js";
@@ -26,7 +27,13 @@ function listPages() {
     note: menu("reports"),
     icon: /** @type {const} */ ("reports"),
   }));
-  return [...views, ...reports];
+  const kits = {
+    address: `${href("promotions")}?status=kits`,
+    title: texts("search")("kits_page"),
+    note: texts("promotions")("title"),
+    icon: /** @type {const} */ ("products"),
+  };
+  return [...views, ...(viewNamed("promotions") ? [kits] : []), ...reports];
 }
 
 /** Tell whether each typed word begins a word of a label. @param {string} label @param {string} text */

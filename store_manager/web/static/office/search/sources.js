@@ -4,6 +4,7 @@ import { pricedAt } from "../../shared/at-location.js";
 import { priceText } from "../../shared/measures.js";
 import { orderTitle } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
+import { hasWords } from "../../shared/plain-text.js";
 import { describeQuote, quoteTitle } from "../../shared/quotes.js";
 import { call, Refused } from "../../ui/api.js";
 import { date, dateTime, money } from "../../ui/formats.js";
@@ -90,6 +91,23 @@ async function findProducts(text) {
   const exact = scan ? [{ ...describeProduct(scan.product), isExact: true }] : [];
   const others = (page?.products ?? []).filter((one) => one.product_id !== scan?.product.product_id);
   return { results: [...exact, ...others.map(describeProduct)], hasMore: Boolean(page?.next) };
+}
+
+/** A kit is found by its name or its barcode, which a scanner may begin with a zero. @type {Source["find"]} */
+async function findKits(text) {
+  const { promotions } = await call("GET", "/promotions", { quiet: true });
+  const withoutZeros = (/** @type {string} */ code) => plainNumber(code).replace(/^0+/, "");
+  const results = promotions.flatMap(({ promotion_id, name, barcode, price }) => {
+    const isExact = Boolean(barcode) && withoutZeros(barcode ?? "") === withoutZeros(text);
+    const kit = {
+      address: href("promotions", promotion_id),
+      title: name,
+      note: barcode ?? "",
+      amount: money(price ?? 0),
+    };
+    return barcode && (isExact || hasWords(text, [name])) ? [{ ...kit, isExact }] : [];
+  });
+  return { results };
 }
 
 /** Return who has paid a debt with this reference. A server of 1.4.0 refuses the question. @param {string} text */
@@ -209,6 +227,7 @@ const unlessTooLong = (find) => async (text) => (isSearchable(text) ? find(text)
 /** In the order of their groups. @type {Source[]} */
 const SOURCES = [
   { name: "products", icon: "products", needs: ["list_products"], find: findProducts },
+  { name: "promotions", icon: "gift", needs: ["list_promotions"], find: findKits },
   { name: "customers", icon: "customers", needs: ["list_users"], find: unlessTooLong(findCustomers) },
   { name: "sales", icon: "sales", needs: ["list_orders"], find: unlessTooLong(findSales) },
   { name: "quotes", icon: "file", needs: ["list_quotes"], find: unlessTooLong(findQuotes) },

@@ -23,7 +23,6 @@ import { describeNextStep } from "./rewards.js";
 
 const t = texts("counter");
 const rewards = texts("rewards");
-const rewards = texts("rewards");
 
 /** Scans within this time share one request for prices and stock. */
 const CHECK_DELAY_MS = 150;

@@ -30,7 +30,11 @@ export const partsOf = (kit) => kit.parts.map(({ products, count }) => ({ produc
 export function kitsIn(lines, offers, savings, places) {
   const kits = offers.filter((offer) => offer.kitPieces).sort((one, other) => other.kitPieces - one.kitPieces);
   const rows = (kits.length > 0 ? lines : [])
-    .map(({ product, quantity, price }) => ({ id: product.product_id, unused: quantity, price: toUnits(price, places) }))
+    .map(({ product, quantity, price }) => ({
+      id: product.product_id,
+      unused: quantity,
+      price: toUnits(price, places),
+    }))
     .sort((one, other) => Number(other.price - one.price));
   const rowsOf = (/** @type {string} */ id) => rows.filter((row) => row.id === id);
   const countUnused = (/** @type {string} */ id) => rowsOf(id).reduce((units, row) => units + row.unused, 0);

@@ -52,7 +52,9 @@ export function Rewards({ till, cart = till.cart }) {
     iconButton("close", texts("counter")("remove", { name: t("code_named", { code }) }), () =>
       cart.set({ ...basket, codes: basket.codes?.filter((one) => one !== code) }),
     );
-  const ofOtherOffers = priced.savings.filter((one) => !priced.kits.some((kit) => kit.promotion.promotion_id === one.promotionId));
+  const ofOtherOffers = priced.savings.filter(
+    (one) => !priced.kits.some((kit) => kit.promotion.promotion_id === one.promotionId),
+  );
   const savings = ofOtherOffers.map(({ promotionId, name, code, amount }) =>
     h(
       "p",

@@ -92,7 +92,9 @@ export const namedLine = ({ line, quantity }) => ({
 export function UnitFields({ order, form, available, opensPacks, hasFocus = true, drawBelow, children }) {
   const [typing, setTyping] = useState({ name: "", field: "" });
   const lines = order.lines.filter((line) => available(line) > 0);
-  const kits = useReturnedKits(opensPacks ? order : null, form, (values, parts) => withParts(order, available, values, parts));
+  const kits = useReturnedKits(opensPacks ? order : null, form, (values, parts) =>
+    withParts(order, available, values, parts),
+  );
 
   /** @param {Line} line @param {number} index */
   function drawLine(line, index) {
