@@ -23,7 +23,7 @@ UNFIXED = ("4.1.10",) * 3
 
 CREATED_WIDE = {
     "invoices": "lines reductions taxes total",  # the table was created with them
-    "orders": "step_keys reached_by stock_values transfers",  # every release has the first; the others have a test
+    "orders": "reached step_keys reached_by stock_values transfers",  # every release has two; the others have a test
     "products": """
         barcode barcodes category change_id copied_json cost created_at currency description details_json family
         low_stock_at name open_price option_names options pack_size pending_barcode photo_id price price_per prices
