@@ -65,4 +65,9 @@ USERS = (
     Example("reverse_write_off", CUSTOMER),
     Example("print_statement", CUSTOMER),
     Example("report_debts"),
+    Example("list_users", name="List the highest debts", query={"sort": "highest_debt", "limit": "2"}),
+    Example("list_standings", query={"ids": CUSTOMER}),
+    Example("report_spending", query={"ids": CUSTOMER}),
+    Example("list_buyers", query={"product_id": TEA, "limit": "2"}),
+    Example("list_customer_groups"),
 )

@@ -85,6 +85,7 @@ _BUYER = Representation(
         "phone": text("The customer's telephone number", "+1 514 555-0199", 40, attribute="user.phone", **_OR_NULL),
         "email": text("The customer's e-mail address", "jd@example.ca", 254, attribute="user.email", **_OR_NULL),
         "quantity": WholeField(description="The units, less those that came back", example=2, required=True),
+        "unit": text("What `quantity` counts, for weighed or measured goods; else null", "g", **_OR_NULL),
         "order_number": text("The number of the sale", "7KQ4-M2XD", attribute="order.number", required=True),
         "location": LocationField("Where the units were handed over", required=True),
         "user_id": IdField(attribute="user.user_id", description="The customer", required=True),

@@ -42,6 +42,7 @@ class Purchase:
     at: datetime
     user: User
     quantity: int
+    unit: str | None
     order: Order
     location: str
 
@@ -135,7 +136,7 @@ class Recall:
         if not kept:
             return
         if user is not None and user.state == ResourceState.ACTIVE:
-            page.items.append(Purchase(at, user, kept, order, location))
+            page.items.append(Purchase(at, user, kept, lines[0].pricing.unit, order, location))
         else:
             page.without_customer += 1
 

@@ -221,6 +221,11 @@ def test_a_customer_earns_points_and_pays_off_an_account(api, mug, jane):
     assert api.call("DELETE", f"{account}/write-offs/{lines[-1]['write_off_id']}")["debt"] == "16.00"
     assert api.call("DELETE", payment)["debt"] == "36.00"
     assert read(api, "/users/reports/debts", "customers", "name debt") == [("Jane", "36.00")]
+    assert read(api, f"/users/standings?ids={jane['user_id']}", "customers", "debt") == [("36.00",)]
+    assert read(api, f"/users/reports/spending?ids={jane['user_id']}", "customers", "total") == [("30.00",)]
+    assert read(api, f"/users/buyers?product_id={one(mug)['product_id']}", "buyers", "name quantity") == [("Jane", 3)]
+    api.call("PATCH", user, customer_group="Trade")
+    assert "Trade" in api.get("/users/groups")["customer_groups"]
 
 
 def test_the_tests_above_have_called_every_route(app, called, request):

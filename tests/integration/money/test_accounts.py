@@ -189,7 +189,7 @@ def test_payments_cover_the_oldest_debts_and_a_refund_its_own_sale(trader, monke
 def test_the_journals_debts_are_read_without_any_card(trader, monkeypatch):
     trader.buy(2)
     booked = trader.get("/users/reports/debts")["journal_receivables"]
-    monkeypatch.delattr("store_manager.dao.gift_cards.list_cards")
+    monkeypatch.delattr("store_manager.dao.gift_cards.list_account_ids")
     assert trader.get("/users/reports/debts?journal_only=true")["journal_receivables"] == booked != "0.00"
 
 

@@ -46,6 +46,34 @@ def find_payer(shop):
     return Call("/users", vary={"?payment_reference": shop.word})
 
 
+@case("list_users")
+def sort_and_filter(shop):
+    account(shop)
+    shop.send("POST", "/users", {"name": f"Grace {shop.word}", "customer_group": shop.word})
+    return Call(f"/users?search={shop.word}", vary={"?sort": "highest_debt", "?customer_group": shop.word})
+
+
+@case("list_standings")
+def standings(shop):
+    return Call(f"/users/standings?ids={shop.user('grace')}", vary={"?ids": account(shop).split("/")[2]})
+
+
+@case("report_spending")
+def spending(shop):
+    ada = shop.user()
+    shop.order(shop.product(9), user_id=ada)
+    return Call(f"/users/reports/spending?ids={shop.user('grace')}", vary={"?ids": ada})
+
+
+@case("list_buyers")
+def buyers(shop):
+    product_id = shop.product(9)
+    for name in ("ada", "grace"):
+        shop.order(product_id, steps=("payment", "fulfilment"), user_id=shop.user(name))
+    vary = {"?product_id": shop.product(), "?from": day(2), "?to": day(-2), "?location": "north"}
+    return shop.pages(f"/users/buyers?product_id={product_id}", vary)
+
+
 @case("write_off_debt")
 def write_off(shop):
     url = account(shop)

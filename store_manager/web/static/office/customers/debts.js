@@ -26,8 +26,8 @@ const t = texts("accounts");
 /** @type {("late_1_to_30" | "late_31_to_60" | "late_61_to_90" | "late_over_90")[]} */
 export const LATE = ["late_1_to_30", "late_31_to_60", "late_61_to_90", "late_over_90"];
 
-/** @param {string} on A day, or nothing for the present. */
-async function loadPages(on) {
+/** Read all pages of the report of debts. @param {string} on A day, or nothing for the present. */
+export async function readDebtPages(on) {
   /** @type {Schema<"Debts">[]} */
   const pages = [];
   do {
@@ -42,16 +42,6 @@ async function loadPages(on) {
 }
 
 export const maySeeDebts = () => may("report_debts") && worksAt(ALL);
-
-/** Return the customers whose accounts are not settled, if the caller may see them. */
-export async function readDebtors() {
-  if (!maySeeDebts()) {
-    return [];
-  }
-  // The report reads every card, also those with points. A shop without debts is spared that.
-  const booked = await call("GET", "/users/reports/debts", { query: { journal_only: true }, timeoutMs: 60000 });
-  return Number(booked.journal_receivables) ? (await loadPages("")).flatMap((page) => page.customers) : [];
-}
 
 /** @param {Schema<"Debtor">} debtor */
 const lateOf = (debtor) => total(LATE, (age) => debtor[age]);
@@ -71,7 +61,7 @@ function DayChip({ value, onChange }) {
 export function Debts() {
   const state = useListState({ search: "", on: "", sort: sortField("-debt", ["name", "debt", "late"]) });
   const on = isDay(state.values.on) ? state.values.on : "";
-  const load = useLoad(() => loadPages(on), [on]);
+  const load = useLoad(() => readDebtPages(on), [on]);
   const pages = load.data;
   const debtors = pages?.flatMap((page) => page.customers).filter((one) => hasWords(state.words, [one.name]));
   const owed = pages && total(pages, (page) => page.total);

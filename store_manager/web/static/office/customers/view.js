@@ -3,10 +3,11 @@
 import { CustomerForm } from "../../shared/customer-form.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call, download } from "../../ui/api.js";
-import { date, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useListState } from "../../ui/list/address.js";
+import { Chip } from "../../ui/list/chips.js";
 import { list } from "../../ui/list/list.js";
+import { readSort, sortField } from "../../ui/list/sorting.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -15,11 +16,24 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
 import { Customer } from "./customer.js";
-import { Debts, maySeeDebts, readDebtors } from "./debts.js";
+import { Debts, maySeeDebts } from "./debts.js";
+import { maySeeSpending, useFigures } from "./figures.js";
 
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { ListState } from "../../ui/list/address.js" */
 /** @import { Route } from "../../ui/routes.js" */
 
 const t = texts("customers");
+
+const PAGE_SIZE = 50;
+
+/** The API's name of each order. @type {Record<string, string | undefined>} */
+const SORTS = {
+  debt: "lowest_debt",
+  "-debt": "highest_debt",
+  spending: "lowest_spending",
+  "-spending": "highest_spending",
+};
 
 /** @param {Route} route */
 export function View({ parts: [id] }) {
@@ -31,16 +45,19 @@ export function View({ parts: [id] }) {
 
 function Customers() {
   const [isAdding, setAdding] = useState(false);
-  const state = useListState({ search: "" });
+  const sorts = [maySeeDebts() && "debt", maySeeSpending() && "spending"].filter((name) => name !== false);
+  const state = useListState({ search: "", group: "", sort: sortField("", sorts) });
+  const { group, sort } = state.values;
   const pages = usePages(
     async (cursor) => {
-      const { users, next } = await call("GET", "/users", { query: { search: state.words, limit: 50, cursor } });
+      const query = { search: state.words, customer_group: group, sort: SORTS[sort], limit: PAGE_SIZE, cursor };
+      const { users, next } = await call("GET", "/users", { query });
       return { rows: users, next };
     },
-    [state.words],
+    [state.words, group, sort],
   );
-  const debtors = useLoad(readDebtors, []);
-  const debts = new Map(debtors.data?.map((one) => [one.user_id, money(one.debt)]));
+  const figures = useFigures(pages.data);
+  const groups = useLoad(readGroups, []).data ?? [];
   const accounts = texts("accounts");
   return [
     h(
@@ -58,33 +75,43 @@ function Customers() {
       label: t("title"),
       state,
       search: t("search"),
+      chips: groupChip(groups, state),
       rows: pages,
       keyOf: (user) => user.user_id,
       linkTo: (user) => href("customers", user.user_id),
       pictureOf: avatar,
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
-      noMatch: { title: t("none_found", { words: state.words }) },
+      noMatch: state.words ? { title: t("none_found", { words: state.words }) } : undefined,
+      summary: figures.failure,
       columns: [
-        { title: t("name"), isLong: true, share: 30, cell: (user) => user.name },
-        { title: t("phone"), place: "note", cell: (user) => user.phone && h("span", { class: "number" }, user.phone) },
-        { title: t("email"), place: "note", isLong: true, cell: (user) => user.email },
-        { title: t("since"), cell: (user) => h("span", { class: "number soft" }, date(String(user.created_at))) },
+        { title: t("name"), isLong: true, cell: (user) => user.name, note: contactOf },
+        Boolean(pages.data?.some((user) => user.customer_group)) && {
+          title: t("group_column"),
+          place: "mark",
+          cell: (user) => user.customer_group && h("span", { class: "mark" }, user.customer_group),
+        },
         Boolean(pages.data?.some((user) => user.tax_exemption)) && {
           title: t("taxes"),
           place: "mark",
           cell: (user) => user.tax_exemption && h("span", { class: "mark" }, t("exempt")),
         },
-        debts.size > 0 && {
-          title: accounts("debt"),
-          place: "figure",
-          isNumber: true,
-          cell: (user) => debts.has(user.user_id) && h("span", { class: "mark warn" }, debts.get(user.user_id)),
-          brief: (user) =>
-            debts.has(user.user_id) &&
-            h("span", { class: "mark warn" }, t("debt_of", { debt: debts.get(user.user_id) })),
-        },
+        ...figures.columns(readSort(sort).name),
       ],
     }),
     isAdding && h(CustomerForm, { onClose: () => setAdding(false), onSaved: (user) => go("customers", user.user_id) }),
   ];
 }
+
+async function readGroups() {
+  return may("list_customer_groups") ? (await call("GET", "/users/groups", { quiet: true })).customer_groups : [];
+}
+
+/** The address may name a group that has ended, or spell it otherwise. @param {string[]} groups @param {ListState} state */
+function groupChip(groups, state) {
+  const names = [...new Set([...groups, state.values.group])].filter(Boolean);
+  const options = [["", t("all_groups")], ...names.map((name) => [name, name])];
+  return names.length > 0 && h(Chip, { label: t("group_column"), options, ...state.bind("group") });
+}
+
+/** @param {Schema<"User">} user */
+const contactOf = ({ phone, email }) => [phone, email].filter(Boolean).join(" · ");

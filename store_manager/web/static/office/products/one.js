@@ -21,6 +21,7 @@ import { availableOf, readStock, stockMark } from "../stock/one.js";
 import { Everywhere } from "../stock/value.js";
 import { hasOwnStock, OnOrder, OpenOrders, RecentSales, useSales, Variants } from "./activity-cards.js";
 import { readArchiveWarning } from "./archive-warning.js";
+import { buyersAddress, RecentBuyers } from "./buyers.js";
 import { familyUrl } from "./combinations.js";
 import { EditForm } from "./edit.js";
 import { figuresAt } from "./figures.js";
@@ -58,6 +59,7 @@ function ProductPage({ product, reload }) {
   const { price, margin } = figuresAt(location, new Map());
   const stockPage = may("report_low_stock") && href("stock", product.pack_of ?? product_id);
   const labels = may("draw_barcode") && linkButton(href("labels", product_id), t("print_label"));
+  const buyers = buyersAddress(product);
   const another = may("create_product") && linkButton(href("products", "new"), t("add_another"));
   const [isFresh] = useState(serverNow() - Date.parse(product.created_at) < FRESH_MS);
   return h(
@@ -71,6 +73,7 @@ function ProductPage({ product, reload }) {
       actions: [h(LocationSelect, null), isFresh && another],
       menu: [
         labels,
+        buyers && linkButton(buyers, texts("buyers")("for_recall")),
         ...menuOf(product),
         !isFresh && another,
         photo.removal,
@@ -95,6 +98,7 @@ function ProductPage({ product, reload }) {
         may("list_orders") && h(OpenOrders, { product }),
         hasOwnStock(product) && may("list_purchase_orders") && h(OnOrder, { product }),
         may("list_orders") && h(RecentSales, { product, sales }),
+        buyers && hasOwnStock(product) && h(RecentBuyers, { product, location }),
         product.family && h(Variants, { product, priceOf: price }),
       ],
       may("change_product") ? h(EditForm, { product, onSaved: reload }) : facts(product),

@@ -12,6 +12,7 @@ import { h, useRef } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { maySeeBuyers } from "./buyers.js";
 
 const t = texts("products");
 
@@ -51,6 +52,14 @@ export function Retired() {
         { title: t("sku"), cell: (change) => change.label },
         { title: t("retired_at"), place: "note", cell: (change) => dateTime(change.at) },
         { title: t("retired_by"), cell: (change) => signedBy(change.by) },
+        maySeeBuyers() && {
+          title: texts("buyers")("buyers"),
+          place: "action",
+          cell: ({ id, label }) => {
+            const address = `${href("products", id, "buyers")}?archived=${encodeURIComponent(label ?? id)}`;
+            return h("a", { class: "button bare", href: address }, texts("buyers")("buyers"));
+          },
+        },
         {
           title: t("restore"),
           place: "action",

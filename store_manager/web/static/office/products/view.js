@@ -1,6 +1,7 @@
 // The products: the list, a new one or a family, one of them, the latest edits, and the retired ones.
 
 import { h } from "../../ui/preact.js";
+import { Buyers } from "./buyers.js";
 import { Edits } from "./edits.js";
 import { Family } from "./family.js";
 import { List } from "./list.js";
@@ -10,7 +11,7 @@ import { NewPack } from "./pack.js";
 import { Retired } from "./retired.js";
 
 /** @param {import("../../ui/routes.js").Route} route */
-export function View({ parts: [part], query }) {
+export function View({ parts: [part, page], query }) {
   if (part === "new") {
     return h(NewProduct, { key: String(query), likeId: query.get("like"), barcode: query.get("barcode") });
   }
@@ -25,6 +26,9 @@ export function View({ parts: [part], query }) {
   }
   if (part === "retired") {
     return h(Retired, null);
+  }
+  if (page === "buyers") {
+    return h(Buyers, { key: part, productId: part, archivedSku: query.get("archived") });
   }
   return part ? h(OneProduct, { key: part, productId: part }) : h(List, null);
 }

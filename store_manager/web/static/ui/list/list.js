@@ -29,6 +29,7 @@ import { readSort, sortRows } from "./sorting.js";
  * @property {boolean} [isLong] It shares the width that is left, and its text is cut off there.
  * @property {number} [share] Its percentage of the width, where the usual one leaves a gap.
  * @property {string} [sort] The name of its order in the state's field `sort`. Without a `sortValue`, the caller sorts.
+ * @property {boolean} [isHighestFirst] The first press on its title sorts in descending order.
  * @property {SortValue<Row>} [sortValue] The list sorts the rows that it has by it, and says so if there are more.
  */
 /**
@@ -69,6 +70,7 @@ import { readSort, sortRows } from "./sorting.js";
  * @property {Selection<Row> | false} [selection]
  * @property {Folding<Row>} [folding]
  * @property {(count: number) => void} [onDrawn] Told how many rows are drawn at most, to load their details.
+ * @property {boolean} [isWhole] All rows are drawn at once, as for printing.
  * @property {boolean} [wraps] Long texts take further lines, and are not cut off.
  */
 
@@ -130,7 +132,7 @@ function List(options) {
 }
 
 /** Return the rows to draw. Those of the last search stay for a moment, until the next ones are there. @param {Options<unknown>} options */
-function useRows({ rows: source, columns: given, state, onDrawn }) {
+function useRows({ rows: source, columns: given, state, onDrawn, isWhole }) {
   const load = Array.isArray(source) ? { data: source, error: null, isLoading: false, reload: async () => {} } : source;
   const pages = "loadMore" in load ? /** @type {Pages<unknown>} */ (load) : undefined;
   const isPending = load.data === undefined && load.isLoading;
@@ -149,7 +151,8 @@ function useRows({ rows: source, columns: given, state, onDrawn }) {
 
   const listing = JSON.stringify({ ...state?.values, open: undefined });
   const [drawn, setDrawn] = useState({ listing, count: FIRST_ROWS });
-  const count = drawn.listing === listing ? drawn.count : FIRST_ROWS;
+  const asked = drawn.listing === listing ? drawn.count : FIRST_ROWS;
+  const count = isWhole ? all.length : asked;
   useLayoutEffect(() => onDrawn?.(count), [count]);
   function showMore() {
     setDrawn({ listing, count: count + FURTHER_ROWS });

@@ -63,7 +63,8 @@ function drawHead({ columns, selection, state, isNarrow }) {
   const titles = columns.map((column) => {
     const { title, sort, place } = column;
     const isSorted = Boolean(sort) && sort === order.name;
-    const onClick = () => state?.change({ sort: isSorted && !order.isDescending ? `-${sort}` : String(sort) });
+    const willDescend = isSorted ? !order.isDescending : column.isHighestFirst;
+    const onClick = () => state?.change({ sort: willDescend ? `-${sort}` : String(sort) });
     const direction = order.isDescending ? "descending" : "ascending";
     return h(
       "th",

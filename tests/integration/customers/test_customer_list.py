@@ -1,0 +1,226 @@
+"""The list of customers: groups, debts, last visits and spending, and the listing of accounts behind it."""
+
+import runpy
+from datetime import timedelta
+from decimal import Decimal
+from pathlib import Path
+from unittest.mock import Mock
+from uuid import UUID, uuid4
+
+import pytest
+
+from store_manager import clocks
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import group_members as member_rows
+from store_manager.dao import indexes as index_rows
+from store_manager.http.contexts import EXTENSION
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.indexes import DeadRowCheck, MissingRowCheck
+from store_manager.models.gift_cards import CustomerAccount
+from store_manager.schema.moves import Migrating
+from store_manager.schema.runner import SyncOptions
+from store_manager.services.customers import users
+from store_manager.services.money import account_listing
+from store_manager.services.reports import customer_ranking
+from store_manager.services.system import upgrades
+from store_manager.services.upkeep import finishing_upgrades
+from tests.support.database.statements import counted
+from tests.support.shop import shops
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.tills import TillClient, configured_shop, pick
+
+MIGRATION = Path(__file__).parents[3] / "migrations" / "0016_list_the_accounts.py"
+ON_ACCOUNT = {"method": "STORE_ACCOUNT"}
+
+
+class Office(TillClient):
+    """Its customers have a word of their own in their names. The product costs 10.37, without taxes."""
+
+    def __init__(self, app):
+        super().__init__(app)
+        self.word = f"w{uuid4().hex[:10]}"
+        self.product_id = str(shops.new_product(999, price=Decimal("10.37"), tax_class="zero").product_id)
+
+    def add(self, name, owes=0, **values):
+        """Return the id of a new customer, who has bought so many units on account."""
+        user_id = self.call("POST", "/users", name=f"{name} {self.word}", **values)["user_id"]
+        if owes:
+            self.call("PUT", f"/users/{user_id}/account", limit=500)
+            self.sell(*self.items(owes), payments=[ON_ACCOUNT], user_id=user_id)
+        return user_id
+
+    def names(self, query):
+        """Return the first names of the own customers on all pages."""
+        found, cursor = [], ""
+        while cursor is not None:
+            page = self.get(f"/users?{query}{cursor and '&cursor='}{cursor}")
+            found += [user["name"].split()[0] for user in page["users"] if self.word in user["name"]]
+            cursor = page["next"]
+        return found
+
+    def standing(self, user_id):
+        return self.get(f"/users/standings?ids={user_id}")["customers"][0]
+
+    def debtors(self):
+        listed = self.get("/users/reports/debts")["customers"]
+        return [one["name"].split()[0] for one in listed if self.word in one["name"]]
+
+
+@pytest.fixture(scope="module")
+def _shop(database):  # noqa: ARG001
+    with configured_shop():
+        yield
+
+
+@pytest.fixture
+def office(api, _shop):
+    return Office(api.app)
+
+
+def test_a_group_is_filtered_in_any_spelling_and_follows_changes_and_erasures(office):
+    cafe = f"Café {office.word}"
+    ada, bob = office.add("Ada", customer_group=cafe), office.add("Bob", customer_group=cafe)
+    office.add("Cy")
+
+    def groups():
+        return [name for name in office.get("/users/groups")["customer_groups"] if office.word in name]
+
+    assert office.names(f"customer_group= CAFE  {office.word}&limit=1") == ["Bob", "Ada"]
+    assert office.names(f"customer_group={cafe}&search=ad") == ["Ada"]
+    for group in (f"Staff {office.word}", cafe, None):
+        office.call("PATCH", f"/users/{bob}", customer_group=group)
+        assert office.names(f"customer_group={cafe}") == (["Bob", "Ada"] if group == cafe else ["Ada"])
+    left_by_a_crash = member_rows.row_of(users.group_of(users.get(UUID(ada))), *users.INDEXED.position_of(users.get(UUID(bob))))
+    index_rows.add([left_by_a_crash])
+    assert groups() == [cafe]
+    office.request("DELETE", f"/users/{ada}")
+    assert groups() == []
+    assert "customer_group" in office.request("GET", f"/users?customer_group=a&ids={bob}", status=400).text
+
+
+@pytest.mark.parametrize("examined", [500, 2])
+def test_all_customers_come_once_in_the_order_of_their_debt_or_spending(office, monkeypatch, examined):
+    monkeypatch.setattr(customer_ranking, "MAX_EXAMINED", examined)
+    office.add("Small", owes=1, customer_group=office.word)
+    office.add("Large", owes=10)
+    office.add("Middle", owes=2, customer_group=office.word)
+    office.sell(*office.items(12), user_id=office.add("Cash"))
+    refunded = office.add("Credit", owes=1)
+    office.call("POST", f"/users/{refunded}/account/payments", amount="10.37", method="CARD")
+    office.on(office.get(f"/orders?user_id={refunded}")["orders"][0], "returns", items=office.items())
+    search = f"search={office.word}"
+
+    by_debt = ["Large", "Middle", "Small", "Cash", "Credit"]
+    assert office.names("sort=highest_debt&limit=100") == office.names(f"sort=highest_debt&{search}&limit=2") == by_debt
+    assert office.names(f"sort=lowest_debt&{search}&limit=1") == by_debt[::-1]
+    assert office.names(f"sort=highest_spending&{search}") == ["Cash", "Large", "Middle", "Small", "Credit"]
+    assert office.names(f"sort=lowest_spending&customer_group={office.word}") == ["Small", "Middle"]
+    assert office.names(f"sort=highest_debt&search=mid {office.word}") == ["Middle"]
+    assert office.standing(refunded)["debt"] == "-10.37"
+    for query in ("cursor=bm8", f"ids={refunded}"):
+        office.request("GET", f"/users?sort=highest_debt&{query}", status=400)
+
+
+def test_the_last_visit_and_the_spending_skip_what_is_cancelled_and_follow_the_customer(office, travel):
+    ada, bob = office.add("Ada"), office.add("Bob")
+
+    def figures(user_id):
+        [spent] = office.get(f"/users/reports/spending?ids={user_id}")["customers"]
+        return office.standing(user_id)["last_visit_at"], spent["total"]
+
+    with travel.to(clocks.now() - timedelta(days=366)):
+        old = office.sell(*office.items(5), user_id=ada)
+    assert (figures(ada), figures(bob)) == ((old["created_at"], "0.00"), (None, "0.00"))
+    sale = office.sell(*office.items(3))
+    office.on(office.place(*office.items(), user_id=ada), "cancellation")
+    assert figures(ada) == (old["created_at"], "0.00")
+    office.on(sale, "customer", "PUT", user_id=ada)
+    assert figures(ada) == (sale["created_at"], "31.11")
+    office.on(sale, "customer", "PUT", user_id=bob, replaces=ada)
+    office.on(sale, "returns", items=office.items())
+    assert (figures(ada), figures(bob)) == ((old["created_at"], "0.00"), (sale["created_at"], "20.74"))
+
+
+def test_a_page_costs_a_few_statements_and_no_scan_of_the_cards(office, monkeypatch, travel):
+    ids = []
+    for number in range(13):
+        with travel.to(clocks.now() - timedelta(days=number)):
+            ids.append(office.add("Ada", owes=number % 2, customer_group=office.word))
+            office.sell(*office.items(), user_id=ids[-1])
+    monkeypatch.delattr(card_rows, "list_cards")
+    spending = f"/users/reports/spending?ids={','.join(ids)}"
+    office.get(spending)  # the background job makes these sums
+
+    def cost(path):
+        return int(office.request("GET", path).headers["Statements"])
+
+    assert cost(f"/users?customer_group={office.word}&limit=50") == 2, "the members, and their rows"
+    assert cost("/users/groups") <= 4
+    assert cost(f"/users/standings?ids={','.join(ids)}") == 6, "users, accounts, days, twice 12 listings, orders"
+    assert cost("/users?sort=highest_debt&limit=5") == 3, "the listing, the accounts, the users"
+    assert cost(spending) == cost(f"/users/reports/spending?ids={ids[0]}") <= 20
+    assert len(office.debtors()) == 6
+
+
+def test_a_role_sees_only_the_figures_that_it_may_read_elsewhere(office, monkeypatch):
+    ada = office.add("Ada", owes=1)
+    closed = ("/users?sort=highest_debt", "/users?sort=lowest_spending", f"/users/reports/spending?ids={ada}")
+    for role, codes in (("manager", ["north"]), ("clerk", [])):
+        limit_caller(monkeypatch, *codes, role=role)
+        assert office.standing(ada)["debt"] == "10.37"
+        assert [office.send("GET", path).status_code for path in closed] == [403] * 3
+    roles = office.app.extensions[EXTENSION].roles
+    monkeypatch.setitem(roles, "clerk", roles["clerk"] - {"get_account", "list_orders"})
+    assert pick(office.standing(ada), "debt last_visit_at") == [None, None]
+    office.request("GET", f"/users/buyers?product_id={office.product_id}", status=403)
+
+
+def unlist(user_id):
+    """Make an account one that a server of 1.4.0 has opened."""
+    card_id = CustomerAccount.id_for(UUID(user_id))
+    index_rows.remove([card_rows.listing_row_of(card_id)])
+    return card_id
+
+
+def check_accounts():
+    return MissingRowCheck(GracePeriod(timedelta(0)), account_listing.INDEXED)
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+@pytest.mark.parametrize("by_migration", [True, False])
+def test_an_account_of_an_older_server_is_found_before_and_after_the_upgrade(office, database, settings, by_migration):
+    card_id = unlist(office.add("Old", owes=2))
+    office.add("New", owes=1)
+    assert office.debtors() == office.names("sort=highest_debt&limit=100") == ["Old", "New"]
+    assert check_accounts().inspect(card_id) == []
+    if by_migration:
+        runner = Mock(database=database, settings=settings, options=SyncOptions())
+        runpy.run_path(str(MIGRATION))["migrate"](Migrating(MIGRATION.stem, runner, Mock(find_parts=lambda *_: {})))
+        upgrades.finish()
+    else:
+        finishing_upgrades.finish()
+    assert office.debtors() == office.names("sort=highest_debt&limit=100") == ["Old", "New"]
+
+
+def test_the_audit_lists_an_account_again_and_removes_a_row_without_one(office):
+    card_id, stray = unlist(office.add("Ada", owes=1)), card_rows.listing_row_of(uuid4())
+    index_rows.add([stray])
+    assert office.debtors() == []
+    dead_rows = DeadRowCheck(GracePeriod(timedelta(0)), card_rows.ACCOUNT_LISTING, [account_listing.INDEXED])
+    for finding in (*check_accounts().inspect(card_id), *dead_rows.inspect(stray)):
+        finding.repair()
+    assert office.debtors() == ["Ada"]
+    assert stray.key not in card_rows.list_account_ids()
+
+
+def test_the_cursor_of_the_debts_reaches_every_account_once(office, monkeypatch):
+    names = [f"Ada{number}" for number in range(4)]
+    lines = [{"name": f"{name} {office.word}", "debt": 7} for name in names]
+    office.call("POST", "/batches/customers", lines=lines)
+    monkeypatch.setattr("store_manager.services.reports.debts.MAX_DEBTORS", 3)
+    found, query = [], ""
+    while query is not None:
+        page = office.get(f"/users/reports/debts{query}")
+        found += [one["name"].split()[0] for one in page["customers"] if office.word in one["name"]]
+        query = page["next"] and f"?cursor={page['next']}"
+    assert sorted(found) == names
