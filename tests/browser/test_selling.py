@@ -39,12 +39,17 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
 
 def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
     word, tea = unique_word(), site.product(price="10.00")
-    user = site.post("/users", {"name": f"Émile {word}"})
+    user = site.post("/users", {"name": f"Émile {word}", "phone": "514 555-0177", "customer_group": word})
     order = seller.sell(tea, 2, user_id=user["user_id"])
     site.post(f"/orders/{order['order_id']}/returns", {"items": items_of(tea), "method": "STORE_CREDIT"})
     other = site.post("/users", {"name": f"Anne {word}"})
     page.sign_in("clerk")
     page.open("/office#/customers", dark=True)
+    page.see(other["name"])
+    assert "Spent in 12 months" not in page.text()
+    page.fill("Group", word)
+    page.see_no(other["name"])
+    page.fill("Group", "All groups")
     page.see(other["name"])
     page.fill("Search by name", f"emile {word}")
     page.see_no(other["name"])

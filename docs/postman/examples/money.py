@@ -1,7 +1,7 @@
 """Tills, gift cards, and customers with their points and accounts."""
 
 from docs.postman.example import Example
-from docs.postman.examples.set_up import CUSTOMER, TILL, teas
+from docs.postman.examples.set_up import CUSTOMER, TEA, TILL, teas
 
 TILLS = (
     Example("list_tills"),

@@ -32,7 +32,7 @@ def test_each_sale_is_listed_once_with_what_its_customer_still_has(api, monkeypa
     api.on(api.sell(*api.items(), user_id=customer("Returned")), "returns", items=api.items())
     api.place(*api.items(), user_id=customer("Waiting"))
     in_parts = api.on(api.place(*api.items(5), user_id=customer("Parts")), "payment")
-    api.on(in_parts, "fulfilments", items=api.items(2))
+    api.on(in_parts, "fulfilment", items=api.items(2))
     api.sell(*api.items())
     api.on(api.sell(*api.items(4)), "customer", "PUT", user_id=customer("Late"))
     api.sell(*api.items(), user_id=(erased := customer("Erased")))

@@ -13,6 +13,7 @@ from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import group_members as member_rows
 from store_manager.dao import indexes as index_rows
+from store_manager.http import metrics
 from store_manager.http.contexts import EXTENSION
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.indexes import DeadRowCheck, MissingRowCheck
@@ -24,7 +25,6 @@ from store_manager.services.money import account_listing
 from store_manager.services.reports import customer_ranking
 from store_manager.services.system import upgrades
 from store_manager.services.upkeep import finishing_upgrades
-from tests.support.database.statements import counted
 from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
 from tests.support.shop.tills import TillClient, configured_shop, pick
@@ -90,7 +90,9 @@ def test_a_group_is_filtered_in_any_spelling_and_follows_changes_and_erasures(of
     for group in (f"Staff {office.word}", cafe, None):
         office.call("PATCH", f"/users/{bob}", customer_group=group)
         assert office.names(f"customer_group={cafe}") == (["Bob", "Ada"] if group == cafe else ["Ada"])
-    left_by_a_crash = member_rows.row_of(users.group_of(users.get(UUID(ada))), *users.INDEXED.position_of(users.get(UUID(bob))))
+    left_by_a_crash = member_rows.row_of(
+        users.group_of(users.get(UUID(ada))), *users.INDEXED.position_of(users.get(UUID(bob)))
+    )
     index_rows.add([left_by_a_crash])
     assert groups() == [cafe]
     office.request("DELETE", f"/users/{ada}")
@@ -98,9 +100,7 @@ def test_a_group_is_filtered_in_any_spelling_and_follows_changes_and_erasures(of
     assert "customer_group" in office.request("GET", f"/users?customer_group=a&ids={bob}", status=400).text
 
 
-@pytest.mark.parametrize("examined", [500, 2])
-def test_all_customers_come_once_in_the_order_of_their_debt_or_spending(office, monkeypatch, examined):
-    monkeypatch.setattr(customer_ranking, "MAX_EXAMINED", examined)
+def test_all_customers_come_once_in_the_order_of_their_debt_or_spending(office, monkeypatch):
     office.add("Small", owes=1, customer_group=office.word)
     office.add("Large", owes=10)
     office.add("Middle", owes=2, customer_group=office.word)
@@ -116,6 +116,9 @@ def test_all_customers_come_once_in_the_order_of_their_debt_or_spending(office, 
     assert office.names(f"sort=highest_spending&{search}") == ["Cash", "Large", "Middle", "Small", "Credit"]
     assert office.names(f"sort=lowest_spending&customer_group={office.word}") == ["Small", "Middle"]
     assert office.names(f"sort=highest_debt&search=mid {office.word}") == ["Middle"]
+    monkeypatch.setattr(customer_ranking, "MAX_EXAMINED", 2)  # as if the filters found thousands
+    assert office.names(f"sort=highest_debt&{search}") == by_debt
+    assert office.names(f"sort=highest_spending&customer_group={office.word}") == ["Middle", "Small"]
     assert office.standing(refunded)["debt"] == "-10.37"
     for query in ("cursor=bm8", f"ids={refunded}"):
         office.request("GET", f"/users?sort=highest_debt&{query}", status=400)
@@ -132,7 +135,7 @@ def test_the_last_visit_and_the_spending_skip_what_is_cancelled_and_follow_the_c
         old = office.sell(*office.items(5), user_id=ada)
     assert (figures(ada), figures(bob)) == ((old["created_at"], "0.00"), (None, "0.00"))
     sale = office.sell(*office.items(3))
-    office.on(office.place(*office.items(), user_id=ada), "cancellation")
+    office.on(office.place(*office.items(), user_id=ada), verb="DELETE")
     assert figures(ada) == (old["created_at"], "0.00")
     office.on(sale, "customer", "PUT", user_id=ada)
     assert figures(ada) == (sale["created_at"], "31.11")
@@ -145,14 +148,18 @@ def test_a_page_costs_a_few_statements_and_no_scan_of_the_cards(office, monkeypa
     ids = []
     for number in range(13):
         with travel.to(clocks.now() - timedelta(days=number)):
-            ids.append(office.add("Ada", owes=number % 2, customer_group=office.word))
-            office.sell(*office.items(), user_id=ids[-1])
+            ids.append(office.add("Ada", owes=int(number < 6), customer_group=office.word))
+            if number >= 6:
+                office.sell(*office.items(), user_id=ids[-1])
     monkeypatch.delattr(card_rows, "list_cards")
     spending = f"/users/reports/spending?ids={','.join(ids)}"
     office.get(spending)  # the background job makes these sums
 
+    monkeypatch.setattr(metrics, "count_request", count_request := Mock())
+
     def cost(path):
-        return int(office.request("GET", path).headers["Statements"])
+        office.get(path)
+        return count_request.call_args.kwargs["statements"]
 
     assert cost(f"/users?customer_group={office.word}&limit=50") == 2, "the members, and their rows"
     assert cost("/users/groups") <= 4
@@ -164,11 +171,12 @@ def test_a_page_costs_a_few_statements_and_no_scan_of_the_cards(office, monkeypa
 
 def test_a_role_sees_only_the_figures_that_it_may_read_elsewhere(office, monkeypatch):
     ada = office.add("Ada", owes=1)
-    closed = ("/users?sort=highest_debt", "/users?sort=lowest_spending", f"/users/reports/spending?ids={ada}")
-    for role, codes in (("manager", ["north"]), ("clerk", [])):
+    sorts = ["/users?sort=highest_debt", "/users?sort=lowest_spending"]
+    spending = f"/users/reports/spending?ids={ada}"
+    for role, codes, closed in (("manager", ["north"], [*sorts, spending]), ("clerk", [], sorts)):
         limit_caller(monkeypatch, *codes, role=role)
         assert office.standing(ada)["debt"] == "10.37"
-        assert [office.send("GET", path).status_code for path in closed] == [403] * 3
+        assert [office.send("GET", path).status_code for path in closed] == [403] * len(closed)
     roles = office.app.extensions[EXTENSION].roles
     monkeypatch.setitem(roles, "clerk", roles["clerk"] - {"get_account", "list_orders"})
     assert pick(office.standing(ada), "debt last_visit_at") == [None, None]
@@ -215,8 +223,8 @@ def test_the_audit_lists_an_account_again_and_removes_a_row_without_one(office):
 
 def test_the_cursor_of_the_debts_reaches_every_account_once(office, monkeypatch):
     names = [f"Ada{number}" for number in range(4)]
-    lines = [{"name": f"{name} {office.word}", "debt": 7} for name in names]
-    office.call("POST", "/batches/customers", lines=lines)
+    lines = [{"name": f"{name} {office.word}", "email": f"{name}@{office.word}.example", "debt": 7} for name in names]
+    office.post("/batches/customers", {"lines": lines})
     monkeypatch.setattr("store_manager.services.reports.debts.MAX_DEBTORS", 3)
     found, query = [], ""
     while query is not None:

@@ -386,6 +386,17 @@ def pay_out(shop):
     return Call(f"/gift-cards/{gift_card(shop, 9)['card_id']}/payouts", till(shop) | CASH | {"amount": 2})
 
 
+@case("set_account-new")
+def open_account(shop):
+    return Call(f"/users/{shop.user()}/account", {"limit": 100})
+
+
+@case("change_user-group")
+def change_group(shop):
+    user_id = shop.send("POST", "/users", {"name": "Ada", "customer_group": f"Staff {shop.word}"})["user_id"]
+    return Call(f"/users/{user_id}", {"customer_group": f"Trade {shop.word}"})
+
+
 @case("pay_account")
 def pay_account(shop):
     return Call(f"{accounts.account(shop)}/payments", till(shop) | CASH | {"amount": 20})

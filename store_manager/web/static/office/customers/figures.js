@@ -75,7 +75,8 @@ export function useFigures(users = []) {
       may("list_orders") && {
         title: t("last_visit"),
         place: "figure",
-        cell: (user) => (visitOf(user) ? h("span", { class: "number" }, date(String(visitOf(user)))) : standings.of(user) && none()),
+        cell: (user) =>
+          visitOf(user) ? h("span", { class: "number" }, date(String(visitOf(user)))) : standings.of(user) && none(),
         brief: (user) =>
           sortedBy !== "spending" &&
           !debtOf(user) &&
