@@ -234,7 +234,7 @@ def test_an_even_swap_keeps_the_saving_of_a_three_for_two(page, site, tea):
     assert site.get(f"/orders/{sale['order_id']}")["paid_back"] == "15.33"
 
 
-def test_an_owner_makes_a_kit_which_the_till_sells_by_its_parts_and_takes_back(page, site, tea):
+def test_an_owner_makes_a_kit_which_the_till_sells_offline_and_takes_back(page, site, tea):
     kettle = site.product(7, price="25.00", asks_for_note=True)
     page.open("/office#/promotions/kit")
     page.fill("Name", "Starter set")
@@ -253,6 +253,8 @@ def test_an_owner_makes_a_kit_which_the_till_sells_by_its_parts_and_takes_back(p
     [kit] = site.get("/promotions")["promotions"]
 
     open_counter(page)
+    page.see("Kits")
+    site.line.is_cut = True
     for serial in ("SN-A", "SN-B"):
         scan(page, kit["barcode"])
         page.fill("Note or serial number", serial + Keys.ENTER)
@@ -261,9 +263,13 @@ def test_an_owner_makes_a_kit_which_the_till_sells_by_its_parts_and_takes_back(p
     total_is(page, "$44.84")
     page.see_no("SN-B")
     pay(page)
-    page.see("Sale complete", "Starter set -$6.00")
+    page.see("Sale complete, saved offline", "Starter set -$6.00")
+    site.line.mend()
+    page.see_no("saved offline")
+    sale = booked(site, tea)
+    assert (sale["total"], sale.get("flags") or []) == ("44.84", [])
 
-    page.open(f"/counter#/orders/{booked(site, tea)['order_id']}")
+    page.open(f"/counter#/orders/{sale['order_id']}")
     page.click("Return")
     page.see("+ 1 Starter set")
     page.type(kit["barcode"], Keys.ENTER)
