@@ -36,6 +36,9 @@ def promote(site, product, name, **terms):
 
 
 def test_the_till_applies_promotions_and_codes_and_tells_when_they_change(page, site, tea):
+    wine = site.product(50, price="20.00")
+    promote(site, wine, "Case", kind="tiers", steps=[{"from": 6, "percent": 15}])
+    promote(site, wine, "Trade price", kind="tiers", steps=[{"from": 1, "percent": 10}], customer_groups=["trade"])
     week = promote(site, tea, "Tea week", percent=10)
     promote(site, tea, "Welcome", kind="spend", minimum="15.00", amount="3.00", code="HELLO-3")
     open_counter(page)
@@ -68,6 +71,52 @@ def test_the_till_applies_promotions_and_codes_and_tells_when_they_change(page, 
     page.see("Sale complete", "Tea week -$2.00", "Welcome -$3.00")
     sale = booked(site, tea)
     assert (sale["total"], sale["discounts"]) == ("17.25", [])
+    sell_at_trade_prices(page, site, wine)
+
+
+def sell_at_trade_prices(page, site, wine):
+    """Four bottles cost 91.98 with taxes, and 82.78 for the trade."""
+    name = unique_word()
+    user = f"/users/{site.post('/users', {'name': name, 'customer_group': 'Trade'})['user_id']}"
+    scan(page, f"4*{wine['barcode']}")
+    page.see("2 more for 15 % off")
+    total_is(page, "$91.98")
+    choose_customer(page, name)
+    page.see(f"{name} (Trade)", "$80.00 -$8.00", "Trade price -$8.00")
+    page.check("till-trade")
+    page.click("Park")
+    page.click("Resume")
+    total_is(page, "$82.78")
+
+    site.patch(user, {"customer_group": None})
+    page.click("Pay")
+    page.see(f"{name} is no longer in a group. The total went from $82.78 to $91.98.")
+    page.click("Pay")
+    total_is(page, "$91.98", "due")
+    site.patch(user, {"customer_group": "Trade"})
+    page.click("Card")
+    page.see("Nothing was sold", f"{name} is now in the group Trade.")
+    total_is(page, "$82.78", "due")
+
+    site.line.is_cut = True
+    page.click("Card")
+    page.see("Sale complete, saved offline", f"Customer: {name}", "Trade price -$8.00")
+    site.line.mend()
+    sale = booked(site, wine)
+    assert (sale["total"], sale["customer_group"], sale["flags"]) == ("82.78", "Trade", [])
+
+    page.see_no("saved offline")
+    page.click("Orders")
+    page.click("Return without a receipt")
+    page.field("Scan what comes back")
+    choose_customer(page, name)
+    scan(page, wine["barcode"])
+    page.see("To refund, with taxes $20.70")
+    page.click("Cash")
+    page.click("Save the return")
+    page.see("Refund $20.70?")
+    page.click("Save the return")
+    page.see("Give back $20.70 in cash.")
 
 
 def test_pick_ups_and_exchanges_get_promotions(page, site, tea):

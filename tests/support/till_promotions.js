@@ -7,10 +7,10 @@ import { price } from "../../store_manager/web/static/till/basket/pricing.js";
 import { offersOf, savingsToSend } from "../../store_manager/web/static/till/basket/promotions.js";
 
 const { promotions, baskets, names } = JSON.parse(readFileSync(0, "utf8"));
-const results = baskets.map(({ lines, chosen, discounts, pricesIncludeTax }) => {
+const results = baskets.map(({ lines, chosen, discounts, pricesIncludeTax, customerGroup }) => {
   const offers = offersOf(
     chosen.map((index) => promotions[index]),
-    { at: 0, location: "main", places: 2, codes: ["A", "B", "C"] },
+    { at: 0, location: "main", places: 2, codes: ["A", "B", "C"], customerGroup },
   );
   const sold = lines.map((line) => ({ ...line, unitPrice: toUnits(line.unitPrice, 2) }));
   const { savings, total } = price(sold, discounts, { pricesIncludeTax, exemptFrom: [], offers });

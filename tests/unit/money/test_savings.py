@@ -4,13 +4,15 @@ import json
 import random
 import shutil
 import subprocess
+from collections import Counter
 from decimal import Decimal
+from itertools import pairwise
 from pathlib import Path
 from uuid import UUID
 
 import pytest
 
-from store_manager.models.shop import Promotion, PromotionPart
+from store_manager.models.shop import Promotion, PromotionPart, PromotionStep
 from store_manager.services.money import pricing
 from store_manager.services.shop import savings
 from store_manager.services.text import normalization
@@ -29,6 +31,20 @@ def promotion(kind, *parts, **values):
     return {**UNSET, **NO_GOODS, "locations": [], "kind": kind, "parts": [NO_GOODS | one for one in parts], **values}
 
 
+def tiers(*steps, **values):
+    """A step is its number of pieces, and a percent or, as a text, a price."""
+    shown = [
+        {"from": pieces, "percent": None, "price": None} | {"price" if isinstance(gives, str) else "percent": gives}
+        for pieces, gives in steps
+    ]
+    return promotion("tiers", steps=shown, **values)
+
+
+def kit(price, *parts):
+    """A part is a count and the id of a product."""
+    return promotion("group", *({"count": count, "products": [key]} for count, key in parts), price=price, barcode="1")
+
+
 def line(quantity, price, category=None, taxes=None, **product):
     product = {"product_id": str(UUID(int=1)), "category": category, **product}
     per = 1000 if product.get("unit") else 1
@@ -37,7 +53,10 @@ def line(quantity, price, category=None, taxes=None, **product):
 
 def offer_of(number, shown):
     parts = [PromotionPart(**one) for one in shown["parts"]]
-    return savings.offer_of(Promotion(**shown | {"name": str(number), "parts": parts}))
+    steps = [
+        PromotionStep(pieces=one["from"], percent=one["percent"], price=one["price"]) for one in shown.get("steps", ())
+    ]
+    return savings.offer_of(Promotion(**shown | {"name": str(number), "parts": parts, "steps": steps}))
 
 
 def save_on_server(basket, offers):
@@ -52,6 +71,7 @@ def save_on_server(basket, offers):
         for number, one in enumerate(basket["lines"])
         if (product := one.get("product"))
     }
+    offers = [one for one in offers if one.is_for(basket["customerGroup"])]
     return listed(savings.find_savings(goods, offers, "CAD", lambda one: price_on_server(basket, listed(one)).total))
 
 
@@ -80,11 +100,14 @@ def ask_till(promotions=(), baskets=(), names=()):
     return json.loads(subprocess.run([NODE, SCRIPT], input=given, capture_output=True, text=True, check=True).stdout)
 
 
-def basket_of(lines, chosen, discounts=(), *, includes_tax=False):
-    return {"lines": lines, "chosen": list(chosen), "discounts": discounts, "pricesIncludeTax": includes_tax}
+def basket_of(lines, chosen, discounts=(), *, includes_tax=False, group="Métiers"):
+    terms = {"pricesIncludeTax": includes_tax, "customerGroup": group}
+    return {"lines": lines, "chosen": list(chosen), "discounts": discounts, **terms}
 
 
 VAT = {"VAT": "20"}
+PRODUCTS = [str(UUID(int=number)) for number in range(6)]
+TRADE = tiers((1, 10), customer_groups=["Staff", " METIERS"])
 EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the refunds for single units of lines
     "the second one is free, and both share that": (
         [line(1, "30.00"), line(1, "20.00")],
@@ -190,6 +213,41 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
         "65.00",
         [],
     ),
+    "each line gets its best saving, so an offer on tea leaves the trade discount on the rest": (
+        [line(1, "10.37", "tea"), line(4, "9.99", "wine"), line(2, "7.45", "wine"), line(333, "21.90", unit="g")],
+        [TRADE, tiers((6, 15), categories=["wine"]), promotion("each", categories=["tea"], percent=30)],
+        "3.11 5.99 2.24 0.73",
+        "60.45",
+        [(1, "8.49"), (1, "8.50"), (2, "6.33")],
+    ),
+    "neither weighed nor other goods count towards a step": (
+        [line(3, "9.99", "wine"), line(2, "7.45", "wine"), line(1500, "4.00", "wine", unit="ml"), line(1, "1.00")],
+        [tiers((6, 15), categories=["wine"])],
+        "0.00 0.00 0.00 0.00",
+        "51.87",
+        [],
+    ),
+    "the price of a later step leaves a cheap bottle its percent": (
+        [line(6, "5.00"), line(6, "10.00")],
+        [tiers((6, 10), (12, "8.50"))],
+        "3.00 9.00",
+        "78.00",
+        [],
+    ),
+    "the price of another group is not given": (
+        [line(1, "10.00")],
+        [tiers((1, "5.00"), customer_groups=["Staff"]), TRADE],
+        "1.00",
+        "9.00",
+        [],
+    ),
+    "a tier adds only what a kit has not saved, and a minimum counts after both": (
+        [line(1, "10.00", product_id=PRODUCTS[0]), line(1, "10.00", product_id=PRODUCTS[1])],
+        [promotion("spend", minimum="18.01", amount="5.00"), TRADE, kit("19.00", (1, PRODUCTS[0]), (1, PRODUCTS[1]))],
+        "1.00 1.00",
+        "18.00",
+        [],
+    ),
     "a billion pieces are not counted one by one": (
         [line(10**9, "3.00")],
         [promotion("group", [3], percent=100, discounted=1)],
@@ -227,7 +285,7 @@ def test_the_till_gets_the_worked_examples_right():
 
 
 CATEGORIES, FAMILIES = ["Thé", "THE", "Café", "Books"], ["Pâte", "Pâté", "pâté "]
-PRODUCTS = [str(UUID(int=number)) for number in range(6)]
+GROUPS = ["Métiers", "METIERS ", "Staff", "Club"]
 
 
 def draw_amount(rng):
@@ -236,19 +294,32 @@ def draw_amount(rng):
 
 def draw_promotion(rng):
     limits = {"code": [None, None, None, "A", "B", "C"], "exclusion_group": [None, None, "Été", "ete", "Tiers"]}
-    return draw_deal(rng) | {name: rng.choice(among) for name, among in limits.items()}
+    if rng.random() < 0.25:
+        parts = [(rng.randint(1, 2), key) for key in rng.sample(PRODUCTS, rng.choice([1, 2, 2, 3]))]
+        return kit(rng.choice(["1.99", draw_amount(rng)]), *parts)
+    deal = draw_tiers(rng) if rng.random() < 0.35 else draw_deal(rng)
+    return deal | {name: rng.choice(among) for name, among in limits.items()}
+
+
+def draw_goods(rng):
+    names = {"categories": CATEGORIES, "families": FAMILIES, "products": PRODUCTS}
+    return {name: rng.sample(among, rng.choice([0, 0, 1, 2])) for name, among in names.items()}
+
+
+def draw_tiers(rng):
+    steps = [
+        (pieces, rng.choice([10, 100, rng.randint(1, 10_000) / 100, draw_amount(rng)]))
+        for pieces in sorted(rng.sample([1, 2, 3, 6, 12, 1000], rng.randint(1, 3)))
+    ]
+    return tiers(*steps, **draw_goods(rng), customer_groups=rng.sample(GROUPS, rng.choice([0, 0, 1, 2])))
 
 
 def draw_deal(rng):
-    def goods():
-        names = {"categories": CATEGORIES, "families": FAMILIES, "products": PRODUCTS}
-        return {name: rng.sample(among, rng.choice([0, 0, 1, 2])) for name, among in names.items()}
-
     percent = {"percent": rng.choice([100, 50, rng.randint(1, 10_000) / 100])}
     saving, kind = rng.choice([percent, {"amount": draw_amount(rng)}]), rng.choice(["each", "group", "group", "spend"])
     if kind != "group":
-        return promotion(kind, **goods(), **saving, minimum=draw_amount(rng) if kind == "spend" else None)
-    parts = [{"count": rng.randint(1, 3), **goods()} for _ in range(rng.choice([1, 1, 2, 3]))]
+        return promotion(kind, **draw_goods(rng), **saving, minimum=draw_amount(rng) if kind == "spend" else None)
+    parts = [{"count": rng.randint(1, 3), **draw_goods(rng)} for _ in range(rng.choice([1, 1, 2, 3]))]
     percent["discounted"] = rng.randint(1, sum(one["count"] for one in parts))
     return promotion(kind, *parts, **rng.choice([percent, {"price": draw_amount(rng)}]))
 
@@ -266,6 +337,17 @@ def draw_line(rng):
     return drawn | {"product": None} if rng.random() < 0.05 else drawn
 
 
+def refund_all(rng, basket, priced):
+    """Return what the customer gets back for all units, which come back in up to three parts for each line."""
+    terms = {"currency": "CAD", "prices_include_tax": basket["pricesIncludeTax"]}
+    refunds = []
+    for sold, (_, _, taxes, payable) in zip(basket["lines"], priced.lines, strict=True):
+        quantity = sold["quantity"]
+        for before, after in pairwise(sorted({0, rng.randint(0, quantity), rng.randint(0, quantity), quantity})):
+            refunds.append(pricing.refund_units(payable, taxes, quantity, before=before, now=after - before, **terms))
+    return sum(one.amount for one in refunds)
+
+
 @pytest.mark.slow
 @needs_node
 def test_the_till_and_the_server_agree_on_10_000_random_baskets():
@@ -275,9 +357,10 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     baskets = [
         basket_of(
             rng.sample(lines, rng.randint(1, 5)),
-            rng.sample(range(len(promotions)), rng.randint(1, 4)),
+            rng.sample(range(len(promotions)), rng.randint(1, 5)),
             [{"percent": "12.5"}] * rng.randint(0, 1),
             includes_tax=rng.random() < 0.5,
+            group=rng.choice([None, *GROUPS]),
         )
         for _ in range(10_000)
     ]
@@ -289,6 +372,10 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
             priced = price_on_server(basket, saved)
             assert at_till["total"] == str(priced.total), number
             assert all(0 <= one.discount <= one.total for one in priced.lines), number
+            assert str(refund_all(rng, basket, priced)) == at_till["total"], number
+    kinds = ["kit" if one.get("barcode") else one["kind"] for one in promotions]
+    baskets_by_kind = Counter(kind for one in results for kind in {kinds[int(name)] for name, *_ in one["savings"]})
+    assert all(baskets_by_kind[kind] > 300 for kind in ("each", "group", "kit", "tiers", "spend")), baskets_by_kind
     assert sum(bool(one["savings"]) for one in results) > 5000
 
 

@@ -1,0 +1,86 @@
+// Whose tiers a basket gets. `tests/unit/money/test_savings.py` checks what they take off.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  add,
+  customerOf,
+  EMPTY,
+  isPlain,
+  priceBasket,
+  setQuantity,
+} from "../../store_manager/web/static/till/basket/basket.js";
+import { applyTenders, isOvercharged } from "../../store_manager/web/static/till/basket/tenders.js";
+import { slipOf } from "../../store_manager/web/static/till/offline/slips.js";
+
+const NOW = new Date("2030-06-01T12:00:00Z");
+const promotion = (name, more) => ({
+  ...{ promotion_id: name, name, kind: "tiers", categories: [], families: [], products: [], locations: [] },
+  ...more,
+});
+const TRADE = promotion("Trade", { customer_groups: ["Métiers"], steps: [{ from: 1, percent: 10 }] });
+const CASE = promotion("Case", {
+  categories: ["Wine"],
+  steps: [
+    { from: 6, percent: 10 },
+    { from: 12, price: "8.50" },
+  ],
+});
+const campaignOf = (promotions) => ({ promotions, at: NOW.getTime(), location: "main" });
+const SHOP = { decimal_places: 2, timezone: "UTC", taxes: [], tax_classes: [] };
+const priceOf = (basket, promotions = [TRADE, CASE]) =>
+  priceBasket(basket, { ...SHOP, campaign: campaignOf(promotions) }, NOW);
+
+const RED = { product_id: "red", name: "Red", category: "Wine", price: "10.00" };
+const WHITE = { product_id: "white", name: "White", category: "Wine", price: "5.00" };
+const wines = (red, white) =>
+  add(add(EMPTY, { product: RED, quantity: red }, NOW), { product: WHITE, quantity: white }, NOW);
+const TRADER = customerOf({ user_id: "u", name: "Zoé", customer_group: " metiers", phone: "514 555 0102" });
+
+test("a tier counts across lines, and ends when pieces go", () => {
+  assert.deepEqual(priceOf(wines(4, 2)).lineSavings, [400n, 100n]);
+  assert.deepEqual(priceOf(setQuantity(wines(4, 2), 1, 1, NOW)).lineSavings, [0n, 0n]);
+});
+
+test("a group's price follows the customer, also from the disk, and a locked till keeps no such basket", () => {
+  const basket = JSON.parse(JSON.stringify({ ...wines(1, 1), customer: TRADER }));
+  const totals = [TRADER, { ...TRADER, customer_group: "Staff" }, { user_id: "v", name: "Léa" }, null].map(
+    (customer) => priceOf({ ...basket, customer }).total,
+  );
+  assert.deepEqual([priceOf(basket).total, ...totals], [1350n, 1350n, 1500n, 1500n, 1500n]);
+  assert.ok(!isPlain(basket));
+});
+
+test("an order is changed at the prices of its own group, whatever its customer has now", () => {
+  const order = { lines: [], rates: {}, exemptFrom: [], campaign: campaignOf([TRADE]) };
+  assert.equal(priceOf({ ...wines(1, 1), order: { ...order, customerGroup: "Métiers" } }).total, 1350n);
+  assert.equal(priceOf({ ...wines(1, 1), order, customer: TRADER }).total, 1500n);
+});
+
+test("a slip names the customer only if their group has saved something", () => {
+  const basket = { ...wines(6, 1), customer: TRADER };
+  assert.equal(slipOf(basket, priceOf(basket), [], 2).customer, "Zoé");
+  assert.equal(slipOf(basket, priceOf(basket, [CASE, TRADE]), [], 2).customer, undefined);
+});
+
+test("a line's saving leaves out what the whole basket saves", () => {
+  const spend = promotion("Welcome", { kind: "spend", minimum: "1.00", amount: "3.00" });
+  const { lineSavings, total } = priceOf({ ...wines(1, 1), customer: TRADER }, [spend, TRADE]);
+  assert.deepEqual([lineSavings, total], [[100n, 50n], 1050n]);
+});
+
+test("the next step is the nearest one that makes the line cheaper", () => {
+  const missing = (basket) => [0, 1].map((line) => priceOf(basket).nextStepOf(line)?.missing);
+  assert.deepEqual(missing(wines(3, 1)), [2, 2]);
+  assert.deepEqual(missing(wines(5, 2)), [5, undefined]);
+  assert.deepEqual(missing({ ...wines(3, 1), customer: TRADER }), [8, undefined]);
+  assert.deepEqual(missing(wines(11, 1)), [undefined, undefined]);
+});
+
+test("a card that was charged before the total fell has paid too much, unlike cash or a gift card", () => {
+  const isTooMuch = (method, total) => applyTenders(total, [{ method, offered: 1400n }], 0n).paid.some(isOvercharged);
+  assert.deepEqual(
+    [isTooMuch("CARD", 1400n), ...["CARD", "CASH", "GIFT_CARD"].map((method) => isTooMuch(method, 1350n))],
+    [false, true, false, false],
+  );
+});
