@@ -79,10 +79,10 @@ def sell_at_trade_prices(page, site, wine):
     name = unique_word()
     user = f"/users/{site.post('/users', {'name': name, 'customer_group': 'Trade'})['user_id']}"
     scan(page, f"4*{wine['barcode']}")
-    page.see("2 more for 15 % off")
+    page.see("2 more for 15% off")
     total_is(page, "$91.98")
     choose_customer(page, name)
-    page.see(f"{name} (Trade)", "$80.00 -$8.00", "Trade price -$8.00")
+    page.see(f"{name} Trade", "$80.00 -$8.00", "Trade price -$8.00")
     page.check("till-trade")
     page.click("Park")
     page.click("Resume")

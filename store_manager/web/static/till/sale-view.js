@@ -7,7 +7,6 @@ import { useLeaveQuestion } from "../ui/leaving.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { nameWithGroup } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
 import { CodeDialog, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
@@ -212,8 +211,9 @@ const discountOption = ({ cart }, open) =>
 function Options({ till, open }) {
   const { cart } = till;
   const { customer, note } = cart.basket;
-  const about = [customer && nameWithGroup(customer), note].filter(Boolean).join(" · ");
-  const look = customer?.customer_group ? "bare chosen with-group" : about ? "bare chosen" : "bare";
+  const about = [customer?.name, note].filter(Boolean).join(" · ");
+  const group = customer?.customer_group;
+  const look = group ? "bare chosen with-group" : about ? "bare chosen" : "bare";
   return h(
     "div",
     { class: "options" },
@@ -222,6 +222,7 @@ function Options({ till, open }) {
         "button",
         { type: "button", class: look, onClick: () => open({ name: "customer" }) },
         about ? h("span", null, about) : [icon("person"), t("customer")],
+        group && h("span", { class: "soft" }, group),
       ),
     !cart.isPaying && [
       till.mayAsk("batch_prices") && discountOption(till, open),

@@ -346,6 +346,10 @@ export function priceBasket(basket, shop, at) {
     ...priced,
     /** What each line saves, without its share of the savings from a minimum spend. */
     lineSavings,
+    hasGroupSaving: campaign?.promotions.some(
+      ({ promotion_id, customer_groups }) =>
+        customer_groups?.length && priced.savings.some(({ promotionId }) => promotionId === promotion_id),
+    ),
     nextStepOf: (/** @type {number} */ index) => findNextStep(goods, offers, index, lineSavings[index] ?? 0n),
     discounts: priced.discounts.slice(quoted.length),
     quoted: quoted.map(({ line }, index) => ({ line, amount: priced.discounts[index] })),

@@ -40,7 +40,6 @@ import { nameOf } from "../catalogue.js";
 export function slipOf(basket, priced, paid, places) {
   const amount = (/** @type {bigint | undefined} */ units) => toDecimal(units ?? 0n, places);
   const ofQuote = sum(priced.quoted.map((one) => one.amount));
-  const hasGroupSaving = priced.savings.some(({ offer }) => offer?.customerGroups.length);
   const rounding = sum(paid.map((one) => one.rounding));
   return {
     lines: basket.lines.map(({ product, quantity, price, note }, index) => ({
@@ -53,7 +52,7 @@ export function slipOf(basket, priced, paid, places) {
       total: amount(priced.lines[index]?.total),
     })),
     promotions: priced.savings.map((one) => ({ name: one.name, amount: amount(one.amount) })),
-    customer: hasGroupSaving ? basket.customer?.name : undefined,
+    customer: priced.hasGroupSaving ? basket.customer?.name : undefined,
     kits: priced.kits
       .filter(({ promotion }) => !priced.savings.some((one) => one.promotionId === promotion.promotion_id))
       .map(({ promotion }) => promotion.name),
