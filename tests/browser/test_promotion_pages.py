@@ -114,6 +114,43 @@ def test_the_form_changes_the_sort_and_keeps_days_on_the_clock_of_the_shop(page,
     assert sorted(saved["locations"]) == ["main", "north"]
 
 
+def test_an_owner_gives_trade_prices_and_a_quantity_discount_and_renames_the_group(page, site):
+    group, wine = f"Trade {unique_word()}", site.product(price="10.00", quantity=30)
+    ada = site.post("/users", {"name": f"Ada {unique_word()}"})
+    page.open("/office#/promotions/new")
+    page.fill("Name", "Trade price")
+    page.click("Price for a customer group")
+    page.fill("Customer group" if page.find("input", "Customer group") else "New group", group)
+    page.fill("Percent off", "12,5")
+    page.see(f"{group} customers get 12.5% off everything.", f"No customer is in {group} yet")
+    page.click("Create the promotion")
+    page.click("Add customers")
+    page.fill("Search by name, phone or e-mail", ada["name"])
+    page.click(ada["name"])
+    page.check("group-add")
+    page.click("Add 1 customer")
+    page.see(f"1 customer is added to {group}")
+    page.click("Rename the group")
+    page.fill("Name", f"Pro {group}")
+    page.click("Save")
+    page.see(f"Pro {group} customers get 12.5% off")
+    assert sell(site, wine, 2, user_id=ada["user_id"], apply_promotions=True)["discount"] == "2.50"
+
+    page.click("Delete the group")
+    page.click("Delete the group")
+    page.see("is deleted")
+    assert site.get(f"/users/{ada['user_id']}")["customer_group"] is None
+    page.open("/office#/promotions/new")
+    page.fill("Name", "Six bottles")
+    page.click("From a quantity")
+    page.fill("Percent off", "10")
+    page.see("All products: 10% off 6 or more.")
+    page.click("Create the promotion")
+    assert "Running" in page.row("Six bottles")
+    sales = [sell(site, wine, count, user_id=ada["user_id"], apply_promotions=True) for count in (5, 6)]
+    assert [sale["discount"] for sale in sales] == ["0.00", "6.00"]
+
+
 def test_an_owner_offers_points_and_a_discount_and_sees_the_points_of_a_customer(page, site):
     page.open("/office#/promotions")
     page.click("Offer points")

@@ -5,6 +5,8 @@ import { ALL_GOODS, dealOf, termsOf } from "../../store_manager/web/static/offic
 const NONE = { ...ALL_GOODS, parts: [], percent: null, amount: null, price: null, minimum: null, discounted: null };
 const part = (count, category) => ({ ...ALL_GOODS, categories: [category], count });
 const group = (terms) => ({ ...NONE, kind: "group", ...terms });
+const step = (from, percent, price = null) => ({ from, percent, price });
+const tiers = (customer_groups, ...steps) => ({ ...NONE, kind: "tiers", steps, customer_groups });
 
 test("each sort of promotion opens in the form and is saved as it was", () => {
   const stored = {
@@ -13,6 +15,8 @@ test("each sort of promotion opens in the form and is saved as it was", () => {
     get: group({ parts: [part(2, "Tea"), part(1, "Mugs")], percent: 50, discounted: 1 }),
     bundle: group({ parts: [part(1, "Soup"), part(1, "Bread")], price: "9.00" }),
     spend: { ...NONE, kind: "spend", minimum: "50.00", percent: 10 },
+    trade: tiers(["Trade"], step(1, 10)),
+    quantity: { ...tiers(["Trade"], step(1, 10), step(12, null, "0.00")), categories: ["Wine"] },
   };
   for (const [sort, terms] of Object.entries(stored)) {
     assert.equal(dealOf(terms).sort, sort);

@@ -157,7 +157,7 @@ def find_of_group(customer_group: str, settings: Shop) -> list[Promotion]:
     return [
         promotion
         for promotion in settings.promotions
-        if wanted in map(normalization.normalize_category, promotion.customer_groups)
+        if wanted in map(normalization.normalize_category, promotion.customer_groups or ())
         and status_at(promotion, clocks.now()) != PromotionStatus.ENDED
     ]
 

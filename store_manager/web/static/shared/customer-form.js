@@ -8,6 +8,7 @@ import { Notice, notify } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
 import { language, texts } from "../ui/texts.js";
+import { GroupField } from "./customer-groups.js";
 import { DETAILS, detailFields, usesInvoices } from "./invoices.js";
 
 /** @import { Schema } from "../ui/api.js" */
@@ -54,9 +55,9 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
 
   /** @param {Values} values */
   async function onSubmit(values) {
-    const { name, phone, email } = values;
+    const { name, phone, email, customer_group = null } = values;
     const details = Object.fromEntries(DETAILS.map((field) => [field, values[field] ?? null]));
-    const wanted = { name, phone, email, ...details, ...exemptionOf(values) };
+    const wanted = { name, phone, email, customer_group, ...details, ...exemptionOf(values) };
     const changed = Object.entries(wanted).filter(
       ([field, value]) => value !== (user?.[/** @type {keyof User} */ (field)] ?? null),
     );
@@ -85,6 +86,7 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
       h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
       h(Field, { name: "phone", label: t("phone"), hint: t("optional"), kind: "tel", maxLength: 40 }),
       h(Field, { name: "email", label: t("email"), hint: t("optional"), kind: "email", maxLength: 254 }),
+      may("batch_prices") && h(GroupField, { typed: form.values.customer_group }),
       usesInvoices() &&
         h(
           "details",

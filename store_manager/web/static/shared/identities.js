@@ -37,3 +37,6 @@ export const identityOfCategory = (text) =>
       .replace(/\p{M}/gu, "")
       .replace(/[œæøłđðþı×]/g, (letter) => PLAIN_LETTERS[letter] ?? letter),
   );
+
+/** Customer groups are compared as categories are. @param {string} one @param {string} other */
+export const isSameGroup = (one, other) => identityOfCategory(one) === identityOfCategory(other);

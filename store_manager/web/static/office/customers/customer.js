@@ -17,11 +17,13 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
+import { linkButton } from "../consignments/parts.js";
 import { CustomerQuotes } from "../quotes/view.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
 import { AccountHistory, AccountTerms, accountEntries, debtOf, TakePayment } from "./account.js";
+import { GroupPrices } from "./group-prices.js";
 import { PointsHistory, pointsOf, voiding } from "./points.js";
 
 /** @import { User } from "../../shared/customer-form.js" */
@@ -131,7 +133,7 @@ function CustomerPage({ user, reload }) {
         accountProps && h(AccountHistory, accountProps),
         points.data && may("list_point_changes") && h(PointsHistory, { userId: user_id, balance: points.data }),
       ],
-      [contact(user), may("get_statement") && h(AccountTerms, { load: account })],
+      [contact(user), groupCard(user), may("get_statement") && h(AccountTerms, { load: account })],
     ),
   );
 }
@@ -167,6 +169,13 @@ const Orders = ({ orders }) =>
       empty: nothing(t("no_orders")),
     }),
   );
+
+/** @param {User} user */
+function groupCard({ customer_group: name }) {
+  const groups = texts("customer-groups");
+  const link = name && linkButton(href("customers", "groups", name), groups("open"));
+  return name && may("list_promotions") && h(GroupPrices, { name, title: groups("named", { name }), buttons: link });
+}
 
 /** @param {User} user */
 function contact(user) {

@@ -1,6 +1,7 @@
 // The customers: a list with a search, and each customer's page.
 
 import { CustomerForm } from "../../shared/customer-form.js";
+import { maySeeGroups } from "../../shared/customer-groups.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call, download } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
@@ -18,6 +19,7 @@ import { avatar } from "../avatar.js";
 import { Customer } from "./customer.js";
 import { Debts, maySeeDebts } from "./debts.js";
 import { maySeeSpending, useFigures } from "./figures.js";
+import { Groups } from "./groups.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ListState } from "../../ui/list/address.js" */
@@ -36,7 +38,10 @@ const SORTS = {
 };
 
 /** @param {Route} route */
-export function View({ parts: [id] }) {
+export function View({ parts: [id, name] }) {
+  if (id === "groups") {
+    return h(Groups, { name });
+  }
   if (id === "debts") {
     return h(Debts, null);
   }
@@ -66,6 +71,7 @@ function Customers() {
       h(
         ActionMenu,
         { name: texts("list")("actions") },
+        maySeeGroups() && h("a", { href: href("customers", "groups") }, texts("customer-groups")("title")),
         maySeeDebts() && h("a", { href: href("customers", "debts") }, accounts("debts")),
         h(Action, { run: () => download("/users", {}, `${t("title")}.csv`) }, t("export")),
       ),

@@ -1,5 +1,6 @@
 // One form for every sort of promotion. A change sends only what differs, so a colleague's other changes stay.
 
+import { useGroups } from "../../shared/customer-groups.js";
 import { call, callOnce } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, readField, useForm } from "../../ui/form.js";
@@ -9,7 +10,7 @@ import { returnTo } from "../../ui/list/address.js";
 import { allLocations, isChain, openLocations, worksAt } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
+import { go, href } from "../../ui/routes.js";
 import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { makeBarcode } from "../labels/own-barcodes.js";
@@ -17,7 +18,8 @@ import { columns } from "../record.js";
 import { opener, Section } from "../section.js";
 import { Chosen, GoodsDialog } from "./goods.js";
 import { KitFigures, KitParts, KitPartsDialog } from "./kit.js";
-import { ALL_GOODS, dealOf, firstParts, goodsOf, SORTS, termsOf } from "./sorts.js";
+import { ALL_GOODS, dealOf, firstParts, goodsOf, hasTiers, SORTS, termsOf } from "./sorts.js";
+import { emptyGroups, findTierMistake, GroupChoice, readTiers, Steps, tierValuesOf } from "./tiers.js";
 import { clockOf, describe, describeDates, describeLimits, leastAmount, useProductNames } from "./words.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -74,6 +76,10 @@ const isAt = (promotion, location) =>
 /** Return what is typed so far as a deal, or null while a number is missing. @param {Values} values @param {Part[]} parts @returns {Deal | null} */
 function readDeal(values, parts) {
   const { sort, by } = values;
+  if (hasTiers(sort)) {
+    return readTiers(values, parts);
+  }
+  /** @type {Record<string, string[]>} */
   const needed = {
     each: [by],
     spend: [by, "minimum"],
@@ -84,7 +90,7 @@ function readDeal(values, parts) {
   };
   /** @param {string} name @param {unknown} typed @returns {any} */
   const read = (name, typed) => readField({ name, label: "", ...NUMBERS[name] }, typed).value ?? null;
-  const numbers = Object.fromEntries(needed[/** @type {Sort} */ (sort)].map((one) => [one, read(one, values[one])]));
+  const numbers = Object.fromEntries(needed[sort].map((one) => [one, read(one, values[one])]));
   const isGroup = sort !== "each" && sort !== "spend";
   const counted = parts.map((part, at) => ({ ...part, count: isGroup ? read("count", values[`count${at}`]) : 1 }));
   if (parts.length === 0 || [...Object.values(numbers), ...counted.map((part) => part.count)].includes(null)) {
@@ -119,8 +125,8 @@ function readLimits(values, before) {
   };
 }
 
-/** Return the name of a field whose value contradicts another one, with the name of its message. @param {Values} values */
-function findContradiction(values) {
+/** Return the name of a field whose value contradicts another one, with the name of its message. @param {Values} values @param {Part[]} parts */
+function findContradiction(values, parts) {
   if (values.sort === "multi" && values.paid >= values.count0) {
     return ["paid", "pay_less"];
   }
@@ -128,19 +134,28 @@ function findContradiction(values) {
     return ["last_day", "ends_early"];
   }
   const boxes = openLocations().map((one) => `at_${one.location}`);
-  return isChain() && !boxes.some((name) => values[name]) ? [boxes[0], "no_location"] : null;
+  if (isChain() && !boxes.some((name) => values[name])) {
+    return [boxes[0], "no_location"];
+  }
+  return hasTiers(values.sort) ? findTierMistake(values, parts) : null;
 }
 
-/** @param {{ promotion: Promotion | undefined, firstSort?: Sort }} props */
-export function PromotionForm({ promotion, firstSort = "each" }) {
+/**
+ * A new promotion may begin as a copy of a `model`, or as the price for a customer `group`.
+ * @param {{ promotion?: Promotion, firstSort?: Sort, model?: Promotion, group?: string | null }} props
+ */
+export function PromotionForm({ promotion, firstSort = "each", model, group }) {
   const stored = promotion && dealOf(promotion);
+  const first = stored ?? (model && dealOf(model));
   const [initial] = useState(() => ({
-    ...valuesOf(promotion, stored),
-    sort: stored?.sort ?? firstSort,
+    ...valuesOf(promotion ?? model, first),
+    ...tierValuesOf(first, group),
+    sort: first?.sort ?? (group ? "trade" : firstSort),
     barcode: promotion?.barcode ?? makeBarcode(),
   }));
+  const groups = useGroups().data;
   const form = useForm(initial);
-  const [initialParts] = useState(stored?.parts ?? firstParts(firstSort, ALL_GOODS));
+  const [initialParts] = useState(first?.parts ?? firstParts(firstSort, ALL_GOODS));
   const [parts, setParts] = useState(initialParts);
   useLeaveQuestion(form.values !== initial || parts !== initialParts);
   const [choosing, setChoosing] = useState(/** @type {number | null} */ (null));
@@ -176,7 +191,7 @@ export function PromotionForm({ promotion, firstSort = "each" }) {
     if (parts.length === 0) {
       throw new Mistake(t("kit_no_parts"));
     }
-    const [deal, contradiction] = [readDeal(form.values, parts), findContradiction(values)];
+    const [deal, contradiction] = [readDeal(form.values, parts), findContradiction(values, parts)];
     if (contradiction || !deal) {
       return contradiction && form.fail(contradiction[0], t(contradiction[1]));
     }
@@ -184,7 +199,8 @@ export function PromotionForm({ promotion, firstSort = "each" }) {
     const before = /** @type {Values} */ (stored ? { ...promotion, ...termsOf(stored) } : {});
     const changed = wanted.filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(before[name] ?? null));
     // The fields of a deal make sense only together.
-    const terms = Object.entries(termsOf(deal));
+    const formerTiers = promotion?.kind === "tiers" && { steps: [], customer_groups: [] };
+    const terms = Object.entries({ ...formerTiers, ...termsOf(deal) });
     const isNewDeal = stored && terms.some(([name]) => changed.some(([other]) => other === name));
     const body = /** @type {Schema<"PromotionNew">} */ (Object.fromEntries([...changed, ...(isNewDeal ? terms : [])]));
     if (!promotion) {
@@ -193,7 +209,9 @@ export function PromotionForm({ promotion, firstSort = "each" }) {
       await call("PATCH", "/promotions/{promotion_id}", { path: { promotion_id: promotion.promotion_id }, body });
     }
     notify(t("saved", { name: values.name }));
-    returnTo(href("promotions"));
+    // A new group gets its customers next.
+    const [empty] = promotion ? [] : emptyGroups(deal.groups ?? [], groups);
+    return empty ? go("customers", "groups", empty) : returnTo(href("promotions"));
   }
 
   /** @param {string} name @param {{ label?: string } & Record<string, unknown>} [options] */
@@ -235,7 +253,7 @@ export function PromotionForm({ promotion, firstSort = "each" }) {
       field("price", { label: t("kit_price") }),
       field("barcode", { required: true, maxLength: 48, hint: t("barcode_hint"), onKeyDown: stayOnEnter }),
     ],
-  }[/** @type {Sort} */ (sort)];
+  }[String(sort)];
   const addPart = () => arrange([...typedParts, ...firstParts("bundle", ALL_GOODS)]);
   const [deal, limits] = [readDeal(form.values, parts), readLimits(form.values, promotion)];
   const preview = h(
@@ -256,11 +274,13 @@ export function PromotionForm({ promotion, firstSort = "each" }) {
           { title: t("what") },
           field("name", { required: true, maxLength: 60, hint: t("name_hint") }),
           field("sort", { kind: "radio", options: SORTS.map((one) => [one, t(`sort_${one}`)]), onInput: changeSort }),
+          sort === "trade" && h(GroupChoice, { form, known: groups }),
           isKit
             ? h(KitParts, { parts: typedParts, onChange: arrange, onAdd: () => setChoosing(0) })
             : parts.map(drawPart),
           sort === "bundle" && parts.length < MAX_PARTS && h("div", null, opener(t("add_part"), addPart)),
-          h("div", { class: "columns deal-numbers" }, numbers),
+          hasTiers(sort) ? h(Steps, { form }) : h("div", { class: "columns deal-numbers" }, numbers),
+          sort === "quantity" && h(GroupChoice, { form, known: groups }),
         ),
         [
           isKit && h(KitFigures, { parts: typedParts, price: form.values.price, locations: limits.locations }),

@@ -1,5 +1,6 @@
 // The promotions with their report, the loyalty rule and the saved discounts.
 
+import { useGroups } from "../../shared/customer-groups.js";
 import { hasWords } from "../../shared/plain-text.js";
 import { call } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
@@ -18,6 +19,7 @@ import { useKitWarnings } from "./kit.js";
 import { Report } from "./report.js";
 import { Rules } from "./rules.js";
 import { dealOf } from "./sorts.js";
+import { emptyGroups } from "./tiers.js";
 import { describe, describeDates, describeLimits, MAX_NAMED, statusMark, useProductNames } from "./words.js";
 
 /** @import { Promotion } from "./form.js" */
@@ -27,16 +29,17 @@ const t = texts("promotions");
 const STATUSES = ["open", "kits", "ended"];
 
 /** @type {Record<string, import("../icons.js").IconName | undefined>} */
-const ICON_OF_SORT = { each: "products", bundle: "bag", spend: "payments" };
+const ICON_OF_SORT = { each: "products", bundle: "bag", spend: "payments", quantity: "stock", trade: "customers" };
 
 export function Overview() {
   const load = useLoad(async () => (await call("GET", "/promotions")).promotions, []);
   const state = useListState({ search: "", status: STATUSES });
+  const groups = useGroups().data;
   const all = load.data ?? [];
   const goods = all.flatMap((one) => [one, ...one.parts]);
   useProductNames(goods.flatMap(({ products }) => (products.length > MAX_NAMED ? [] : products)));
 
-  // Kits come first and a saving from a minimum spend last, wherever they stand.
+  // Kits come first. Tiers, and then the savings from a minimum spend, come last wherever they stand.
   const open = all.filter((one) => one.status !== "ENDED").sort((one, other) => rankOf(one) - rankOf(other));
   const ended = all.filter((one) => one.status === "ENDED").reverse();
   const warningOf = useKitWarnings(all);
@@ -62,13 +65,26 @@ export function Overview() {
     }
     const { name } = promotion;
     const label = place > 0 ? t("move_up", { name }) : t("move_down", { name });
+    // Each line gets its best tier, whatever their order.
     return (
       later &&
       !promotion.barcode &&
+      promotion.kind !== "tiers" &&
       h(Action, { run, class: "quiet move-promotion", "aria-label": label }, icon(place > 0 ? "up" : "down"))
     );
   }
 
+  /** A mistyped or emptied group would go unnoticed. @param {Promotion} promotion */
+  function stateOf(promotion) {
+    const isUnused = promotion.status !== "ENDED" && emptyGroups(promotion.customer_groups, groups).length > 0;
+    return isUnused ? h("span", { class: "mark warn" }, t("empty_group")) : statusMark(promotion);
+  }
+
+  const hints = [
+    open.some((one) => rankOf(one) === 0) && t("order_hint"),
+    open.some((one) => one.kind === "tiers") && t("tiers_hint"),
+    open.some((one) => one.kind === "spend") && t("spend_hint"),
+  ];
   const options = STATUSES.map((one) => [one, t(`show_${one}`)]);
   return [
     h(
@@ -89,7 +105,7 @@ export function Overview() {
         : ended.length > 0
           ? h(Empty, { title: t("none_open"), text: t("ended", { count: ended.length }) })
           : h(Empty, { title: t("none"), text: t("none_text") }),
-      summary: showsOrder && [t("order_hint"), open.some(({ kind }) => kind === "spend") && ` ${t("spend_hint")}`],
+      summary: showsOrder && hints.filter(Boolean).join(" "),
       pictureOf: (one) => h("span", { class: "kind-icon deal-icon" }, icon(ICON_OF_SORT[dealOf(one).sort] ?? "gift")),
       wraps: true,
       columns: [
@@ -107,7 +123,7 @@ export function Overview() {
           note: limitsOf,
           brief: briefTerms,
         },
-        { title: t("status"), place: "figure", cell: (one) => warningOf(one) ?? statusMark(one) },
+        { title: t("status"), place: "figure", cell: (one) => warningOf(one) ?? stateOf(one) },
         showsOrder && { title: t("order"), place: "action", cell: moveButton },
       ],
     }),
@@ -130,4 +146,4 @@ function briefTerms(promotion) {
 }
 
 /** @param {Promotion} promotion */
-const rankOf = ({ kind, barcode }) => (barcode ? -1 : Number(kind === "spend"));
+const rankOf = ({ kind, barcode }) => (barcode ? -1 : ["tiers", "spend"].indexOf(kind) + 1);

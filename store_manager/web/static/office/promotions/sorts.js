@@ -1,7 +1,8 @@
-// The sorts of promotions that an owner knows, and how they map onto the three kinds of the API. No DOM.
+// The sorts of promotions that an owner knows, and how they map onto the kinds of the API. No DOM.
 
 /**
- * @typedef {"each" | "multi" | "get" | "bundle" | "kit" | "spend"} Sort
+ * @typedef {"each" | "multi" | "get" | "bundle" | "kit" | "spend" | "quantity" | "trade"} Sort
+ * @typedef {{ from: number, percent: number | null, price: string | null }} Step
  * @typedef {{ categories: string[], families: string[], products: string[] }} Goods With three empty lists, all goods.
  * @typedef {Goods & { count: number, isReduced: boolean }} Part `count` has a meaning only in a group.
  *
@@ -13,13 +14,19 @@
  * @property {string | null} price
  * @property {string | null} minimum
  * @property {number | null} paid How many units of a "multi" are paid.
+ * @property {Step[]} [steps] Only tiers have them. A "trade" has one, from 1.
+ * @property {string[]} [groups] The customer groups of tiers. Without any, they are for everybody.
  *
  * @typedef {Goods & Pick<Deal, "percent" | "amount" | "price" | "minimum"> & {
- *   kind: "each" | "group" | "spend", parts: (Goods & { count: number })[], discounted: number | null }} Terms
+ *   kind: "each" | "group" | "spend" | "tiers", parts: (Goods & { count: number })[], discounted: number | null,
+ *   steps?: Step[], customer_groups?: string[] }} Terms
  */
 
 /** @type {Sort[]} */
-export const SORTS = ["each", "multi", "get", "bundle", "kit", "spend"];
+export const SORTS = ["each", "multi", "get", "bundle", "kit", "quantity", "trade", "spend"];
+
+/** @param {string} sort */
+export const hasTiers = (sort) => sort === "quantity" || sort === "trade";
 
 /** @type {Goods} */
 export const ALL_GOODS = { categories: [], families: [], products: [] };
@@ -43,6 +50,11 @@ export function firstParts(sort, goods) {
 export function dealOf(terms) {
   const { kind, percent, amount, price, minimum, parts } = terms;
   const values = { percent, amount, price, minimum, paid: null };
+  if (kind === "tiers") {
+    const { steps = [], customer_groups: groups = [] } = terms;
+    const sort = groups.length > 0 && steps.length === 1 && steps[0].from === 1 ? "trade" : "quantity";
+    return { ...values, sort, parts: firstParts(sort, terms), steps, groups };
+  }
   if (kind !== "group") {
     return { ...values, sort: kind, parts: firstParts(kind, terms) };
   }
@@ -67,9 +79,16 @@ export function dealOf(terms) {
   return { ...values, sort: "get", parts: split.filter((part) => part.count > 0) };
 }
 
-/** Return every field of the API that says what a promotion does, with null for those that it must not have. @param {Deal} deal @returns {Terms} */
-export function termsOf({ sort, parts, percent, amount, price, minimum, paid }) {
+/**
+ * Return the fields of the API that say what a promotion does, with null for those that it must not have.
+ * Other kinds lack the fields of tiers, which a server of 1.4.0 would refuse.
+ * @param {Deal} deal @returns {Terms}
+ */
+export function termsOf({ sort, parts, percent, amount, price, minimum, paid, steps, groups }) {
   const none = { ...ALL_GOODS, parts: [], percent: null, amount: null, price: null, minimum: null, discounted: null };
+  if (hasTiers(sort)) {
+    return { ...none, ...goodsOf(parts[0]), kind: "tiers", steps, customer_groups: groups };
+  }
   if (sort === "each" || sort === "spend") {
     return { ...none, ...goodsOf(parts[0]), kind: sort, percent, amount, minimum: sort === "spend" ? minimum : null };
   }

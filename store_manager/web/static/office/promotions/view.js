@@ -4,7 +4,7 @@ import { call, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { money, number, today } from "../../ui/formats.js";
 import { returnTo } from "../../ui/list/address.js";
-import { useLoad } from "../../ui/loading.js";
+import { loaded, useLoad } from "../../ui/loading.js";
 import { isLimited } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -25,9 +25,11 @@ const REPORT_DAYS = 30;
 const toList = () => [href("promotions"), t("title")];
 
 /** @param {import("../../ui/routes.js").Route} route */
-export function View({ parts: [id] }) {
+export function View({ parts: [id], query }) {
   if (id === "new") {
-    return h(RecordPage, { title: t("new"), back: toList() }, h(PromotionForm, { promotion: undefined }));
+    const copied = query.get("copy");
+    const form = copied ? h(Copy, { id: copied }) : h(PromotionForm, { group: query.get("group") });
+    return h(RecordPage, { key: String(query), title: t("new"), back: toList() }, form);
   }
   if (id === "kit") {
     return h(
@@ -37,6 +39,12 @@ export function View({ parts: [id] }) {
     );
   }
   return id ? h(OnePromotion, { key: id, id }) : h(Overview, null);
+}
+
+/** A copy has no dates and no code. @param {{ id: string }} props */
+function Copy({ id }) {
+  const load = useLoad(() => call("GET", "/promotions/{promotion_id}", { path: { promotion_id: id } }), []);
+  return loaded(load, (one) => h(PromotionForm, { model: { ...one, starts_at: null, ends_at: null, code: null } }));
 }
 
 /** @param {{ id: string }} props */
@@ -52,6 +60,12 @@ function OnePromotion({ id }) {
       notify(t("has_ended", { name }));
       returnTo(href("promotions"));
     }
+  }
+
+  async function startAgain() {
+    await call("PATCH", "/promotions/{promotion_id}", { path, body: { ends_at: null } });
+    notify(t("runs_again", { name }));
+    returnTo(href("promotions"));
   }
 
   async function remove() {
@@ -73,6 +87,8 @@ function OnePromotion({ id }) {
         actions: promotion.barcode && linkButton(`${href("labels")}?kit=${id}`, t("kit_labels")),
         menu: [
           promotion.status === "RUNNING" && h(Action, { run: endNow }, t("end")),
+          promotion.status === "ENDED" && h(Action, { run: startAgain }, t("start_again")),
+          h("a", { href: `${href("promotions", "new")}?copy=${id}` }, t("copy")),
           may("delete_promotion") && h(Action, { run: remove, class: "danger" }, t("delete")),
         ],
         figures: maySeeUsage()

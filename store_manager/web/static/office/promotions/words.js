@@ -9,9 +9,9 @@ import { h } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
-import { countNamed } from "./sorts.js";
+import { countNamed, hasTiers } from "./sorts.js";
 
-/** @import { Deal, Goods, Part } from "./sorts.js" */
+/** @import { Deal, Goods, Part, Step } from "./sorts.js" */
 
 const t = texts("promotions");
 
@@ -59,11 +59,33 @@ export const nameSaving = ({ percent, amount }) =>
 /** Return the currency's minor unit, such as 0.01. */
 export const leastAmount = () => toDecimal(1n, shop()?.decimal_places ?? 2);
 
+/** @param {Deal} deal @param {string} goods Empty for all. */
+function describeTiers({ sort, steps = [], groups = [] }, goods) {
+  /** @param {Step} step @param {string} name */
+  const say = ({ from, percent, price }, name) =>
+    t(`${name}_${price === null ? "percent" : "price"}`, {
+      goods: goods || t("everything"),
+      groups: join(groups),
+      from: number(from),
+      saving: nameSaving({ percent }),
+      price: money(price ?? 0),
+    });
+  if (sort === "trade") {
+    return say(steps[0], "says_trade");
+  }
+  const rising = [...steps].sort((one, other) => one.from - other.from).map((step) => say(step, "says_step"));
+  const offer = t("says_quantity", { goods: goods || t("all_goods"), steps: rising.join(", ") });
+  return groups.length > 0 ? `${offer} ${t("only_for", { groups: join(groups) })}` : offer;
+}
+
 /** @param {Deal} deal */
 export function describe(deal) {
   const { sort, parts, percent, price, minimum, paid } = deal;
   const goods = countNamed(parts[0]) ? nameGoods(parts[0]) : "";
   const values = { goods, saving: nameSaving(deal), minimum: money(minimum ?? 0), bought: parts[0].count, paid };
+  if (hasTiers(sort)) {
+    return describeTiers(deal, goods);
+  }
   if (sort === "bundle" || sort === "kit") {
     return t(`says_${sort}`, { parts: nameParts(parts), price: money(price ?? 0) });
   }
