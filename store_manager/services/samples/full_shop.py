@@ -122,6 +122,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         if allows_packs_and_accounts:
             accounts.set_terms(customers[-1], TRADE_LIMIT)
             yield f"an account for {CUSTOMERS[-1]['name']}"
+        yield from offers.add_tiers(found, (customers[3], customers[-1]), now)
     if is_chain:
         at_branches = plan_branch_sales(planned)
         yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found)

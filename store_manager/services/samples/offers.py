@@ -4,20 +4,24 @@ from __future__ import annotations
 
 from datetime import timedelta
 from decimal import Decimal
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.models.shop import EACH, GROUP, LoyaltyRule
+from store_manager.models.shop import EACH, GROUP, TIERS, LoyaltyRule
 from store_manager.money import round_amount
+from store_manager.services.customers import users
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import promotions, shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterable, Iterator, Mapping
     from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.products import Product
 
+TRADE = "Trade"
 FAVOURITES = (
     *("COFFEE-BULK", "CHOCOLATE", "NOTE-A5-LINED", "PEN-FOUNTAIN"),
     *("TEA-EARL", "HONEY", "GEL-BLUE", "PENCIL-SET"),
@@ -32,9 +36,7 @@ def switch_on(found: Mapping[str, Product], currency: str, since: datetime) -> s
 
     A promotion names its products by id and never by category, so it leaves out those that an owner adds.
     """
-
-    def goods(*starts: str) -> list[UUID]:
-        return [product.product_id for sku, product in found.items() if sku.startswith(starts)]
+    goods = partial(_list_goods, found)
 
     def amount(text: str) -> Decimal:
         return round_amount(Decimal(text), currency)
@@ -46,9 +48,7 @@ def switch_on(found: Mapping[str, Product], currency: str, since: datetime) -> s
         "Tea and honey": {"kind": GROUP, "price": amount("16"), "parts": tea_and_honey},
         "Book club": {"kind": EACH, "percent": Decimal(10), "products": goods("BOOK-"), "code": "READ10"},
     }
-    for name, values in offers.items():
-        key = IdempotencyKey(derive_id("sample", name), "sample", timedelta(0))
-        promotions.create(values | {"name": name, "starts_at": since}, key)
+    _create_all(offers, since)
     discounts = [
         {"name": "Student", "percent": Decimal(10)},
         {"name": "Staff", "percent": Decimal(20)},
@@ -59,3 +59,34 @@ def switch_on(found: Mapping[str, Product], currency: str, since: datetime) -> s
         {"loyalty": LoyaltyRule(points=2, per=amount("1")), "saved_discounts": discounts, "favourites": favourites}
     )
     return f"{len(offers)} promotions (one with the code READ10), loyalty points, saved discounts and favourites"
+
+
+def add_tiers(found: Mapping[str, Product], trade_customers: Iterable[UUID], now: datetime) -> Iterator[str]:
+    """Add a group's price and a quantity discount. They start now, so the sample's past sales have neither."""
+    if not upgrades.TO_1_5.is_finished():
+        return
+    for user_id in trade_customers:
+        users.change(user_id, {"customer_group": TRADE}, None)
+    offers: dict[str, dict[str, Any]] = {
+        "Trade price": {
+            "products": _list_goods(found, "NOTE-", "PEN", "GEL-"),
+            "customer_groups": [TRADE],
+            "steps": [{"pieces": 1, "percent": Decimal(10)}],
+        },
+        "Cards by the dozen": {
+            "products": _list_goods(found, "CARD-", "POSTCARD"),
+            "steps": [{"pieces": 6, "percent": Decimal(10)}, {"pieces": 12, "percent": Decimal(20)}],
+        },
+    }
+    _create_all({name: values | {"kind": TIERS} for name, values in offers.items()}, now)
+    yield f"the customer group {TRADE} with its price, and a quantity discount"
+
+
+def _list_goods(found: Mapping[str, Product], *starts: str) -> list[UUID]:
+    return [product.product_id for sku, product in found.items() if sku.startswith(starts)]
+
+
+def _create_all(offers: Mapping[str, dict[str, Any]], since: datetime) -> None:
+    for name, values in offers.items():
+        key = IdempotencyKey(derive_id("sample", name), "sample", timedelta(0))
+        promotions.create(values | {"name": name, "starts_at": since}, key)

@@ -39,8 +39,8 @@ def test_a_clerk_and_a_web_shop_can_only_repeat_the_group(app, owner):
     removed = owner.post("/batches/customers", {"lines": [new | {"customer_group": None}]}, status=207)
     assert removed["lines"][0]["from"] == {"customer_group": "Métiers"}
     assert owner.get(url)["customer_group"] is None
-    changes = owner.get(f"/changes?kind=USER&key={url.removeprefix('/users/')}")["changes"]
-    assert [one["made_by"] for one in changes if "customer_group" in (one["details"] or "")] == ["Marigold"] * 2
+    changes = owner.get(f"/changes?kind=USER&id={url.removeprefix('/users/')}")["changes"]
+    assert [one["by"] for one in changes if "customer_group" in (one["details"] or "")] == ["Marigold"] * 2
 
 
 def test_a_repeated_group_does_not_come_back_after_a_manager_has_removed_it(app, owner, monkeypatch):

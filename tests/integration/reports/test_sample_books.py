@@ -16,6 +16,8 @@ def test_the_samples_result_is_below_its_revenue_and_hledger_agrees(app, today, 
     monkeypatch.setattr(full_shop, "DAYS", 1)
     list(full_shop.load("CAD", UTC))
     api, days = Stockroom(app), f"from={today - timedelta(days=90)}&to={today + timedelta(days=1)}"
+    assert len(api.get("/users?customer_group=trade")["users"]) >= 2
+    assert "Trade price" in [one["name"] for one in api.get("/promotions")["promotions"]]
     page = api.get(f"/journal/period?{days}")
     assert 0 < Decimal(page["result"]) < Decimal(page["revenue"]) < Decimal(page["initial_stock"])
     assert (page["surpluses"], page["revaluations"]) == ("0.00", "0.00")

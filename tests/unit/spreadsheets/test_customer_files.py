@@ -41,7 +41,9 @@ def test_a_clerk_imports_the_customer_and_is_told_of_the_exemption():
 MANAGER = Target("CAD", may=lambda _: True, name_group_promotions=lambda group: ["Pros"] * (group == "Trade cafés"))
 
 
-@pytest.mark.parametrize("header", ["Customer group", "customer_group", " PRICE GROUP ", "Groupe de clients"])
+@pytest.mark.parametrize(
+    "header", ["Customer group", "customer_group", " PRICE GROUP ", "Groupe de prix", "Groupe clients"]
+)
 def test_the_preview_says_which_prices_each_group_gets(header):
     rows = [
         "Ann;a@example.com; Trade\u00a0 cafés ",
@@ -62,6 +64,7 @@ def test_the_preview_says_which_prices_each_group_gets(header):
     ("header", "target", "note"),
     [
         ("Group", MANAGER, "C “Group” is not read"),
+        ("Price level", MANAGER, "C “Price level” is not read"),
         ("Groupes", MANAGER, "C “Groupes” is not read"),
         ("Customer group", Target("CAD"), "your role can\u2019t change prices"),
         ("Customer group", replace(MANAGER, has_finished=lambda one: one != TO_1_5), "until the upgrade is finished"),

@@ -49,7 +49,7 @@ _COST = re.compile(
 _PRICE = re.compile(r"\b(prices?|prix|tarif|precio|preis|prezzo|preco|prijs|harga)\b")
 _OTHER_PRICE = re.compile(
     r"\b(old|former|previous|was|compare|ancien|total|shipping|min|max|kg|kilo|litre|lb|id|type|date|currency"
-    r"|anterior|antigo|ext|extended|^(line|row) price)\b"
+    r"|anterior|antigo|ext|extended|^(line|row) price|price (group|level)|groupe de prix)\b"
 )
 
 
