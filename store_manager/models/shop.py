@@ -41,12 +41,12 @@ class _SharedPart(columns.UserDefinedType):
 class _ListOrNull(columns.List):
     """A list that is null without items. Version 1.4.0 restores no backup with an empty list in an unknown field."""
 
-    def __init__(self, value_type: columns.Column) -> None:
+    def __init__(self, value_type: columns.Text | columns.UserDefinedType) -> None:
         super().__init__(value_type, default=None)
 
     def to_python(self, value: list[Any] | None) -> list[Any] | None:
         """Return the items, or None without any."""
-        return super().to_python(value) or None
+        return [self.value_col.to_python(one) for one in value] if value else None
 
 
 class Promotion(UserType):
