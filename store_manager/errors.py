@@ -12,7 +12,8 @@ StoreError
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
 │             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits,
-│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore, InvoiceExists, QuoteStateConflict
+│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore, InvoiceExists, QuoteStateConflict,
+│             SaleDoesNotFit
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -439,9 +440,15 @@ class InvoiceDetailsMissing(RequestInvalid):
 
 
 class InvoiceExists(Conflict):
-    """The sale or refund has an invoice already, which names another buyer or other details."""
+    """The sale or refund has an invoice already, which names another buyer, other details or other sales."""
 
     code = "INVOICE_EXISTS"
+
+
+class SaleDoesNotFit(Conflict):
+    """A sale can't be on one invoice with the others."""
+
+    code = "SALE_DOES_NOT_FIT"
 
 
 class MailNotSetUp(Conflict):

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import conditional
 from store_manager.dao import listings as listing_rows
 from store_manager.database.queries import param, params, prepare, run_batch
-from store_manager.models.invoices import NO_BOOKING, Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
+from store_manager.models.invoices import NO_BOOKING, Invoice, InvoicedBooking, InvoicePin, InvoiceSeries, Mark
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -31,9 +31,9 @@ _LIST_SERIES = prepare(InvoiceSeries.objects.filter(scope=listing_rows.ALL))
 _ADD_SERIES = prepare(InvoiceSeries.objects.insert())
 
 
-def booking_of(row: Invoice | InvoicePin) -> str:
-    """Return the key that marks the slot of an invoice or a pin in a series."""
-    return f"{row.order_id}/{row.slot if isinstance(row, Invoice) else row.entry}"
+def booking_of(order_id: UUID, slot: int) -> str:
+    """Return the key that marks a slot of an order in a series."""
+    return f"{order_id}/{slot}"
 
 
 def find(series: str, sequence: int, *, serial: bool = False) -> Invoice | None:
@@ -44,13 +44,14 @@ def find(series: str, sequence: int, *, serial: bool = False) -> Invoice | None:
     return _FIND.one(series=series, sequence=sequence, level=conditional.SERIAL if serial else None)
 
 
-def find_pinned(pin: InvoicePin, *, serial: bool = False) -> Invoice | None:
-    """Return the invoice of a pin's booking in its series, or None.
+def find_mark(pin: InvoicePin, *, serial: bool = False) -> Mark | None:
+    """Return which document has a pin's slot in its series, or None.
 
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (series).
     """
-    row = _FIND_BOOKING.one(series=pin.series, booking=booking_of(pin), level=conditional.SERIAL if serial else None)
-    return find(pin.series, row.invoice_sequence, serial=serial) if row else None
+    booking = booking_of(pin.order_id, pin.entry)
+    row = _FIND_BOOKING.one(series=pin.series, booking=booking, level=conditional.SERIAL if serial else None)
+    return Mark(pin.entry, pin.series, row.invoice_sequence) if row else None
 
 
 def find_last_sequence(series: str) -> int:
@@ -79,19 +80,20 @@ def list_bookings(series: str) -> dict[str, int]:
 
 
 def insert(invoice: Invoice) -> bool:
-    """Write an invoice unless its number is taken or its booking has one in the series. Return whether it was applied.
+    """Write an invoice unless its number or one of its slots is taken in the series. Return whether it was applied.
 
-    Consistency: LWT on the absence of both rows. Safe to send again. Partition: (series).
+    Consistency: LWT on the absence of all rows. Safe to send again. Partition: (series).
     """
-    booking = InvoicedBooking(
-        series=invoice.series, booking=booking_of(invoice), sequence=0, invoice_sequence=invoice.sequence
-    )
+    marks = [
+        InvoicedBooking(series=invoice.series, booking=booking_of(*slot), sequence=0, invoice_sequence=invoice.sequence)
+        for slot in invoice.slots
+    ]
 
     def was_written() -> bool:
         row = find(invoice.series, invoice.sequence, serial=True)
-        return row is not None and row.change_id == invoice.change_id
+        return row is not None and row.change_id == invoice.change_id and row.slots == invoice.slots
 
-    return conditional.apply(lambda: run_batch([_INSERT.part(invoice), _INSERT_BOOKING.part(booking)]), was_written)
+    return conditional.apply(lambda: run_batch([_INSERT.part(invoice), *map(_INSERT_BOOKING.part, marks)]), was_written)
 
 
 def list_pins(order_id: UUID, *, serial: bool = False) -> list[InvoicePin]:

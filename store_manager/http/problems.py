@@ -163,6 +163,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "INVOICE_EXISTS": ProblemType(
         409, "The invoice was already issued", "Use it as it is, or cancel it and issue it again."
     ),
+    "SALE_DOES_NOT_FIT": ProblemType(
+        409, "A sale does not fit on this invoice", "Leave out the sale in `order_id`, for the `reason` that is named."
+    ),
     "MAIL_NOT_SET_UP": ProblemType(409, "Mail is not set up", "Set what `detail` names, and restart the store."),
     "MAIL_NOT_FAILED": ProblemType(409, "The mail was sent", "Request a new mail to send another copy."),
     "TOO_MANY_MAILS": ProblemType(409, "Too many mails", "Print the document, or send it tomorrow."),
@@ -301,7 +304,15 @@ PROBLEM = Representation(
             example="USED",
             limits=vocabularies.QUOTE_STATUS,
         ),
-        "order_id": IdField(description="With `QUOTE_STATE_CONFLICT`: the order that has used the quote"),
+        "order_id": IdField(
+            description="With `QUOTE_STATE_CONFLICT`: the order that has used the quote. With `SALE_DOES_NOT_FIT`, and "
+            "with `INVOICE_EXISTS` for a collective invoice: the sale"
+        ),
+        "order_number": TextField(description="The number of that sale", example="7KQ4-M2XD"),
+        "invoice_number": TextField(description="With `INVOICE_EXISTS`: that sale's invoice", example="2026-11-0007"),
+        "reason": TextField(
+            description="With `SALE_DOES_NOT_FIT`: why", example="OTHER_MONTH", limits=vocabularies.MISFIT
+        ),
         "balance": TextField(description="With `INSUFFICIENT_BALANCE`: what is left", example="7.52"),
         "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
         "approval_request": TextField(

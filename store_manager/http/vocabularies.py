@@ -49,6 +49,7 @@ MAIL_KIND = declare(
     (mails.RECEIPT, mails.PURCHASE_ORDER, invoices.INVOICE, invoices.CREDIT_NOTE, invoices.QUOTE, mails.ORDER_READY),
 )
 INVOICE_KIND = declare("InvoiceKind", (invoices.INVOICE, invoices.CREDIT_NOTE))
+MISFIT = declare("SaleMisfit", invoices.Misfit)
 EXEMPTION_KIND = declare("ExemptionKind", invoices.EXEMPTION_KINDS)
 RECEIPT_KIND = declare("ReceiptKind", _RECEIPT_KINDS)
 POSTING_KIND = declare("PostingKind", _POSTING_KINDS)

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
+from itertools import groupby
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
 
 from cassandra.cqlengine import columns
 from cassandra.cqlengine.usertype import UserType
@@ -10,10 +13,14 @@ from cassandra.cqlengine.usertype import UserType
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
 from store_manager.models.parties import Party
+from store_manager.models.text_enums import TextEnum
 from store_manager.money import ZERO
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import date
     from decimal import Decimal
+    from uuid import UUID
 
 INVOICE, CREDIT_NOTE, QUOTE = "INVOICE", "CREDIT_NOTE", "QUOTE"
 """The kinds. A quote is printed in the form of an invoice, but it is never stored as one."""
@@ -29,13 +36,76 @@ EDITION = 3
 SECOND_EDITION = 2
 """That of versions 1.3.0 and 1.4.0. It has the page of the first, and lacks the `order_reference` of the third."""
 
+REQUEST_SLOT = 1
+"""A collective invoice also takes this slot of its `change_id`, by which a repeated request finds it."""
+
 _MAX_ENTRIES = 100_000
 _WRITER = "store_manager.services.orders.invoices"
+
+
+class Misfit(TextEnum):
+    """Why a sale can't be on a collective invoice."""
+
+    NOT_PAID = "NOT_PAID"
+    NOT_ON_ACCOUNT = "NOT_ON_ACCOUNT"
+    OTHER_MONTH = "OTHER_MONTH"
+    OTHER_LOCATION = "OTHER_LOCATION"
+    OTHER_TAXES = "OTHER_TAXES"
+    TOO_MANY_LINES = "TOO_MANY_LINES"
+    INTERRUPTED = "INTERRUPTED"
 
 
 def slot_of(entry: int, revision: int | None) -> int:
     """Return what tells the documents of an order apart. For the first one of a booking, that is its entry."""
     return entry + (revision or 0) * _MAX_ENTRIES
+
+
+def write_number(series: str, sequence: int) -> str:
+    """Return the number by which people name a document, such as `2026-11-0007`."""
+    return f"{series}-{sequence:04}"
+
+
+class Mark(NamedTuple):
+    """Says which document has a slot of an order. Reading it costs less than reading the document."""
+
+    slot: int
+    series: str
+    sequence: int
+
+    @property
+    def number(self) -> str:
+        """The number of the document."""
+        return write_number(self.series, self.sequence)
+
+    @property
+    def entry(self) -> int:
+        """The first entry of the sale or refund in the order."""
+        return self.slot % _MAX_ENTRIES
+
+    @property
+    def revision(self) -> int:
+        """How many documents the sale or refund had before this one."""
+        return self.slot // _MAX_ENTRIES
+
+    @property
+    def is_cancellation(self) -> bool:
+        """Whether the document only cancels the one before."""
+        return bool(self.revision % 2)
+
+
+class SaleOfLine(UserType):
+    """The sale to which a line of a collective invoice belongs. A single invoice has columns of these names."""
+
+    order_id = columns.UUID()
+    order_number = columns.Text()
+    order_reference = columns.Text()
+    entry = columns.Integer()
+    revision = columns.Integer()
+    booked_on = columns.Date()
+    delivered_on = columns.Date()
+
+
+SALE_FIELDS = ("order_id", "order_number", "order_reference", "entry", "revision", "booked_on", "delivered_on")
 
 
 class InvoiceLine(UserType):
@@ -52,6 +122,42 @@ class InvoiceLine(UserType):
     taxes = columns.Map(columns.Text, columns.Decimal)
     is_gift_card = columns.Boolean()
     is_service = columns.Boolean()
+    sale = columns.UserDefinedType(SaleOfLine)
+    """Null unless the invoice is collective."""
+
+
+@dataclass(frozen=True)
+class InvoicedSale:
+    """A sale on an invoice, or the refund on a credit note."""
+
+    order_id: UUID
+    order_number: str
+    order_reference: str | None
+    entry: int
+    revision: int | None
+    booked_on: date
+    delivered_on: date | None
+    lines: Sequence[InvoiceLine]
+
+    @classmethod
+    def of(cls, source: Invoice | SaleOfLine, lines: Sequence[InvoiceLine]) -> InvoicedSale:
+        """Return the sale that a single invoice, or a line of a collective one, names."""
+        return cls(**{name: source[name] for name in SALE_FIELDS}, lines=lines)
+
+    @property
+    def slot(self) -> int:
+        """The position of the document among those of the order, under which it is pinned and marked."""
+        return slot_of(self.entry, self.revision)
+
+    @property
+    def net(self) -> Decimal:
+        """The amount without taxes."""
+        return sum((line.net for line in self.lines), ZERO)
+
+    @property
+    def total(self) -> Decimal:
+        """The amount with taxes."""
+        return self.net + sum(amount for line in self.lines for amount in (line.taxes or {}).values())
 
 
 class InvoiceTax(UserType):
@@ -68,9 +174,10 @@ class InvoiceTax(UserType):
 
 
 class Invoice(StoreModel):
-    """A numbered copy of a booking. Serves: read by number, the last number of a series, `GET /invoices`.
+    """A numbered copy of a booking, or of several sales. Serves: read by number, the last number, `GET /invoices`.
 
-    Partition size: 2 rows for each invoice of a month, of about 600 bytes and 100 more for each line.
+    The lines of a collective invoice name their sales. Its columns for the order are those of the first sale.
+    Partition size: 1 row for each invoice of a month, of about 600 bytes and 100 more for each line, and its marks.
     """
 
     __table_name__ = "invoices"
@@ -81,7 +188,7 @@ class Invoice(StoreModel):
     sequence = shown(columns.Integer(primary_key=True, clustering_order="DESC"), "Its place in the series", example=7)
     change_id = hidden(columns.UUID())
     kind = shown(columns.Text(required=True), "INVOICE or CREDIT_NOTE", example=INVOICE)
-    order_id = shown(columns.UUID(required=True), "The order")
+    order_id = shown(columns.UUID(required=True), "The order; of several, the first")
     order_number = shown(columns.Text(required=True), "The order's number", example="7KQ4-M2XD")
     order_reference = shown(columns.Text(), "The order's `reference`; null before version 1.5.0", example="WEB-1001")
     entry = shown(columns.Integer(required=True), "The first entry of the sale or refund in the order", example=1)
@@ -94,7 +201,7 @@ class Invoice(StoreModel):
     location = shown(columns.Text(required=True), "Where the money changed hands", example="main")
     issued_on = shown(columns.Date(required=True), "Its date, a local day")
     issued_by = staff_name(columns.Text(), "Who issued it; null if the request needed no key")
-    booked_on = shown(columns.Date(required=True), "The local day of the sale or refund")
+    booked_on = shown(columns.Date(required=True), "The local day of the (last) sale or refund")
     due_on = shown(columns.Date(), "When `on_account` has to be paid; null if nothing is due")
     seller = shown(columns.UserDefinedType(Party, required=True), "The shop")
     buyer = shown(columns.UserDefinedType(Party, required=True), "The buyer, also after the customer was deleted")
@@ -128,12 +235,33 @@ class Invoice(StoreModel):
     @property
     def number(self) -> str:
         """The number by which people name it, such as `2026-11-0007`."""
-        return f"{self.series}-{self.sequence:04}"
+        return write_number(self.series, self.sequence)
 
     @property
-    def slot(self) -> int:
-        """Its position among the documents of its order, under which it is pinned and marked."""
-        return slot_of(self.entry, self.revision)
+    def is_collective(self) -> bool:
+        """Whether it is an invoice of chosen sales on account, or the cancellation of one."""
+        return any(line.sale is not None for line in self.lines[:1])
+
+    @property
+    def sales(self) -> list[InvoicedSale]:
+        """What it is a copy of, oldest first."""
+        if not self.is_collective:
+            return [InvoicedSale.of(self, self.lines)]
+        by_order = [list(lines) for _, lines in groupby(self.lines, attrgetter("sale.order_id"))]
+        return [InvoicedSale.of(lines[0].sale, lines) for lines in by_order]
+
+    @property
+    def period(self) -> tuple[date, date]:
+        """The first and the last day on which something of it was sold or handed over."""
+        days = [day for sale in self.sales for day in (sale.booked_on, sale.delivered_on) if day]
+        return min(days), max(days)
+
+    @property
+    def slots(self) -> list[tuple[UUID, int]]:
+        """The slots that no other document can have, each after the id of its order."""
+        of_sales = [(sale.order_id, sale.slot) for sale in self.sales]
+        has_request = self.is_collective and not self.is_cancellation
+        return [*of_sales, (self.change_id, REQUEST_SLOT)] if has_request else of_sales
 
     @property
     def settled(self) -> Decimal:
@@ -169,8 +297,9 @@ class InvoicePin(StoreModel):
     __written_by__ = _WRITER
 
     order_id = columns.UUID(partition_key=True)
+    """Or the `change_id` of a collective invoice."""
     entry = columns.Integer(primary_key=True)
-    """The `slot` of the document. The rows from 0 downwards are no pins: each lets only one pin be the next."""
+    """The slot of the document. The rows from 0 downwards are no pins: each lets only one pin be the next."""
     restore = columns.Text(primary_key=True)
     """The time of the store's last restore, or empty. A pin from before a restore only finds, and issues nothing."""
     series = columns.Text()

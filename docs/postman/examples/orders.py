@@ -131,6 +131,9 @@ SALES = (
     Example("print_order", "{{pickup_order_id}}"),
 )
 
+BUSINESS = "{{business_id}}"
+ON_ACCOUNT = {"user_id": BUSINESS, "items": teas(1), "payments": [{"method": "STORE_ACCOUNT"}]}
+
 INVOICES = (
     Example("print_quote", body={"user_id": CUSTOMER, "items": teas(10)}),
     Example("save_quote", body={"user_id": CUSTOMER, "items": teas(10)}, saves="quote_id"),
@@ -155,4 +158,15 @@ INVOICES = (
     Example("print_invoice"),
     Example("export_invoice"),
     Example("cancel_invoice"),
+    Example(
+        "create_user",
+        name="Add a business",
+        body={"name": "Garage Roy", **ADDRESS},
+        saves={"business_id": "answer.user_id"},
+    ),
+    Example("set_account", BUSINESS, name="Open its account", body={"limit": "500.00"}),
+    Example("make_sale", name="Sell to it on account", body=ON_ACCOUNT, saves={"first_sale_id": "answer.order_id"}),
+    Example("make_sale", name="Sell to it again", body=ON_ACCOUNT, saves={"second_sale_id": "answer.order_id"}),
+    Example("list_uninvoiced_sales", BUSINESS),
+    Example("issue_collective_invoice", BUSINESS, body={"order_ids": ["{{first_sale_id}}", "{{second_sale_id}}"]}),
 )

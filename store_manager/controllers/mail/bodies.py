@@ -52,6 +52,7 @@ _SHEET_STYLES = {
     ".line th": f"padding:8px 0;border-bottom:{_RULE};font-size:13px",
     ".line td": f"padding:8px 0 8px 10px;border-bottom:{_RULE};font-size:13px",
     ".name": "padding-left:0;text-align:left;word-break:break-word",
+    ".group": "padding-top:20px;font-weight:bold",
     ".sum th": "padding-top:8px",
     ".sum td": "padding:8px 0 0 10px;white-space:nowrap",
     ".total": "font-weight:bold",

@@ -26,7 +26,7 @@ from store_manager.services.orders import invoices
 if TYPE_CHECKING:
     from decimal import Decimal
 
-    from store_manager.models.invoices import Invoice, InvoiceLine
+    from store_manager.models.invoices import Invoice, InvoicedSale, InvoiceLine
     from store_manager.models.parties import Party
 
 TEXTS = read_texts("invoice")
@@ -45,6 +45,7 @@ _VAT_SCHEMES = {"AT": 9914, "ES": 9920, "EL": 9933, "HU": 9910, "FR": 9957} | {
 }
 """The scheme under which a country's VAT number is an electronic address (the code list EAS)."""
 _MAX_XML_PLACES = 2
+_XML_TOLERANCE = 1
 _NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 
 
@@ -79,7 +80,14 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
     if invoice.edition in (None, SECOND_EDITION):
         return _render_former_page(invoice, language, paper, contents)
     formats = Formats(language, invoice.currency, invoice.seller.country)
-    return papers.render("invoice", formats, TEXTS[language], paper, **contents, **of_quote)
+    return papers.render("invoice", formats, TEXTS[language], paper, rows=_list_rows(invoice), **contents, **of_quote)
+
+
+def _list_rows(invoice: Invoice) -> list[InvoiceLine | InvoicedSale]:
+    """Return the lines of a page. On a collective invoice, each sale is the heading of its lines."""
+    if not invoice.is_collective:
+        return list(invoice.lines)
+    return [row for sale in invoice.sales for row in (sale, *sale.lines)]
 
 
 def _render_former_page(invoice: Invoice, language: str, paper: str | None, contents: dict[str, Any]) -> str:
@@ -110,18 +118,31 @@ def find_xml_obstacle(invoice: Invoice) -> str | None:
         return "EN 16931 allows one VAT for each line, and a line of this invoice has several taxes"
     if money.decimal_places(invoice.currency) > _MAX_XML_PLACES:
         return f"EN 16931 allows two decimal places, and {invoice.currency} has more"
+    if invoice.is_collective and any(map(_differs_from_rate, _sum_vat(invoice).items())):
+        return "EN 16931 allows a tax to differ from its rate by under 1, and the roundings of these sales make more"
     return None
+
+
+def _sum_vat(invoice: Invoice) -> dict[_Vat, _VatSum]:
+    sums = dict[_Vat, _VatSum]()
+    for line in invoice.lines:
+        one = sums.setdefault(_vat_of(invoice, line), _VatSum())
+        one.base += line.net
+        one.amount += sum((line.taxes or {}).values())
+    return sums
+
+
+def _differs_from_rate(category: tuple[_Vat, _VatSum]) -> bool:
+    """Tell whether the rule BR-S-09 refuses a sum. Three sales in a currency without cents can be enough."""
+    vat, booked = category
+    return abs(booked.amount - round(booked.base * vat.percent / 100, _MAX_XML_PLACES)) >= _XML_TOLERANCE
 
 
 def render_xml(invoice: Invoice) -> str:
     """Return the XML. Raises `Conflict` if the standard can't express the invoice."""
     if obstacle := find_xml_obstacle(invoice):
         raise Conflict(f"{obstacle}. Use its page.")
-    texts, sums = TEXTS[invoice.language], dict[_Vat, _VatSum]()
-    for line in invoice.lines:
-        one = sums.setdefault(_vat_of(invoice, line), _VatSum())
-        one.base += line.net
-        one.amount += sum((line.taxes or {}).values())
+    texts = TEXTS[invoice.language]
     kind, has_cards = invoice.exemption_kind, any(line.is_gift_card for line in invoice.lines)
     reasons = [None if kind else invoice.exemption, texts["gift_card"] if has_cards else None]
     special = {EXEMPTION_KINDS[kind]: f"{texts[kind]} ({invoice.exemption})"} if kind else {}
@@ -130,7 +151,7 @@ def render_xml(invoice: Invoice) -> str:
         invoice=invoice,
         texts=texts,
         notes=_list_notes(invoice, invoice.language),
-        sums=sums,
+        sums=_sum_vat(invoice),
         reasons={"E": "; ".join(filter(None, reasons)), "O": texts["outside_vat"], **special},
         process=_name_process(invoice),
         unit_codes=_UNIT_CODES,

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import intents as intent_rows
+from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
@@ -24,7 +25,7 @@ from store_manager.models import GiftCard, Product
 from store_manager.models.batches import BatchLine
 from store_manager.models.claims import ResourceState
 from store_manager.models.intents import Scope
-from store_manager.models.invoices import NO_BOOKING, slot_of
+from store_manager.models.invoices import NO_BOOKING, Invoice
 from store_manager.models.journal import SHARDS as JOURNAL_SHARDS
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import FLAGGED, STATUSES_LISTED_APART, Order, OrderRow
@@ -241,9 +242,10 @@ class IncrementCopy(StoreCopy):
         copier = self._tables["invoices"]
         for series in [row.values["series"] for _, rows in self._tables["invoice_series"].scan() for row in rows]:
             for row in self._take_new(copier.read((series, NO_BOOKING), size=10), 1):
-                self._keys["invoice_pins"].add((order_id := row.values["order_id"],))
-                slot = slot_of(row.values["entry"], row.values.get("revision"))
-                yield (series,), [row, *copier.read((series, f"{order_id}/{slot}"))]
+                slots = row.read_as(Invoice).slots
+                self._keys["invoice_pins"] |= {(order_id,) for order_id, _ in slots}
+                marks = [mark for slot in slots for mark in copier.read((series, invoice_rows.booking_of(*slot)))]
+                yield (series,), [row, *marks]
 
     def _add(self, table: str, key: tuple[Any, ...], rows: list[RowCopy], *, replaces: bool = False) -> None:
         super()._add(table, key, rows, replaces=replaces)

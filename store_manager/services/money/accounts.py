@@ -56,8 +56,16 @@ def find_due_day(order: Order, sold_on: date) -> date:
 def list_items(order: Order) -> list[open_items.Item]:
     """Return the charges of an order to its customer's account, as they stand now."""
     card_id = next((one.card_id for one in order.entries if one.card_kind == methods.ACCOUNT), None)
-    items = open_items.derive(gift_cards.history(card_id)).items if card_id else []
-    return [one for one in items if one.source.order_id == order.head.order_id]
+    return list_items_by_order(card_id).get(order.head.order_id, []) if card_id else []
+
+
+def list_items_by_order(card_id: UUID) -> dict[UUID, list[open_items.Item]]:
+    """Return the charges of each order to an account, as they stand now. The oldest come first."""
+    by_order: dict[UUID, list[open_items.Item]] = {}
+    for item in open_items.derive(gift_cards.history(card_id)).items:
+        if item.source.order_id:
+            by_order.setdefault(item.source.order_id, []).append(item)
+    return by_order
 
 
 def read_available_after(order: Order, refund: Decimal) -> Decimal:

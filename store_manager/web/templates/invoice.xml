@@ -31,6 +31,14 @@
 <ram:CategoryCode>{{ vat.category }}</ram:CategoryCode>
 {%- if vat.category != "O" %}<ram:RateApplicablePercent>{{ exact(vat.percent) }}</ram:RateApplicablePercent>{% endif %}
 {%- endmacro -%}
+{% macro period(first, last) -%}
+<ram:BillingSpecifiedPeriod><ram:StartDateTime>{{ day(first) }}</ram:StartDateTime><ram:EndDateTime>{{ day(last) }}</ram:EndDateTime></ram:BillingSpecifiedPeriod>
+{%- endmacro -%}
+{% macro note_on(sale) -%}
+<ram:IncludedNote><ram:Content>
+{{- texts.booked_INVOICE.format(day=sale.booked_on, number=sale.order_number) }}{{ " (%s)" % sale.order_reference if sale.order_reference -}}
+</ram:Content></ram:IncludedNote>
+{%- endmacro -%}
 {% set net = invoice.lines | sum(attribute="net") -%}
 <?xml version="1.0" encoding="UTF-8"?>
 <rsm:CrossIndustryInvoice
@@ -55,7 +63,7 @@
   <rsm:SupplyChainTradeTransaction>
     {%- for line in invoice.lines %}
     <ram:IncludedSupplyChainTradeLineItem>
-      <ram:AssociatedDocumentLineDocument><ram:LineID>{{ loop.index }}</ram:LineID></ram:AssociatedDocumentLineDocument>
+      <ram:AssociatedDocumentLineDocument><ram:LineID>{{ loop.index }}</ram:LineID>{{ note_on(line.sale) if line.sale }}</ram:AssociatedDocumentLineDocument>
       <ram:SpecifiedTradeProduct>
         {% if line.sku and not line.is_gift_card %}<ram:SellerAssignedID>{{ line.sku }}</ram:SellerAssignedID>{% endif %}
         <ram:Name>{{ texts.gift_card if line.is_gift_card else line.name }}</ram:Name>
@@ -69,6 +77,9 @@
       <ram:SpecifiedLineTradeDelivery><ram:BilledQuantity unitCode="{{ unit_codes[line.unit] }}">{{ line.quantity }}</ram:BilledQuantity></ram:SpecifiedLineTradeDelivery>
       <ram:SpecifiedLineTradeSettlement>
         <ram:ApplicableTradeTax><ram:TypeCode>VAT</ram:TypeCode>{{ category(vat_of(line)) }}</ram:ApplicableTradeTax>
+        {%- if line.sale and line.sale.delivered_on %}
+        {{ period(line.sale.delivered_on, line.sale.delivered_on) }}
+        {%- endif %}
         {%- if line.discount %}
         <ram:SpecifiedTradeAllowanceCharge>
           <ram:ChargeIndicator><udt:Indicator>false</udt:Indicator></ram:ChargeIndicator>
@@ -77,6 +88,9 @@
         </ram:SpecifiedTradeAllowanceCharge>
         {%- endif %}
         <ram:SpecifiedTradeSettlementLineMonetarySummation><ram:LineTotalAmount>{{ money(line.net) }}</ram:LineTotalAmount></ram:SpecifiedTradeSettlementLineMonetarySummation>
+        {%- if line.sale %}{# 130 is the object that a line bills, and VN the number of the seller's order #}
+        <ram:AdditionalReferencedDocument><ram:IssuerAssignedID>{{ line.sale.order_number }}</ram:IssuerAssignedID><ram:TypeCode>130</ram:TypeCode><ram:ReferenceTypeCode>VN</ram:ReferenceTypeCode></ram:AdditionalReferencedDocument>
+        {%- endif %}
       </ram:SpecifiedLineTradeSettlement>
     </ram:IncludedSupplyChainTradeLineItem>
     {%- endfor %}
@@ -87,7 +101,9 @@
       <ram:BuyerTradeParty>
         {{ party(invoice.buyer, false) }}
       </ram:BuyerTradeParty>
+      {%- if not invoice.is_collective %}
       <ram:SellerOrderReferencedDocument><ram:IssuerAssignedID>{{ invoice.order_number }}</ram:IssuerAssignedID></ram:SellerOrderReferencedDocument>
+      {%- endif %}
       {%- if invoice.buyer_order_number or invoice.order_reference %}
       <ram:BuyerOrderReferencedDocument><ram:IssuerAssignedID>{{ invoice.buyer_order_number or invoice.order_reference }}</ram:IssuerAssignedID></ram:BuyerOrderReferencedDocument>
       {%- endif %}
@@ -96,7 +112,7 @@
       {%- if invoice.exemption_kind == "INTRA_EU" %}
       <ram:ShipToTradeParty><ram:PostalTradeAddress><ram:CountryID>{{ invoice.buyer.country }}</ram:CountryID></ram:PostalTradeAddress></ram:ShipToTradeParty>
       {%- endif %}
-      {%- if invoice.delivered_on or not invoice.edition %}
+      {%- if (invoice.delivered_on and not invoice.is_collective) or not invoice.edition %}
       <ram:ActualDeliverySupplyChainEvent><ram:OccurrenceDateTime>{{ day(invoice.delivered_on or invoice.booked_on) }}</ram:OccurrenceDateTime></ram:ActualDeliverySupplyChainEvent>
       {%- endif %}
     </ram:ApplicableHeaderTradeDelivery>
@@ -119,6 +135,9 @@
         {{ category(vat) }}
       </ram:ApplicableTradeTax>
       {%- endfor %}
+      {%- if invoice.is_collective %}
+      {{ period(*invoice.period) }}
+      {%- endif %}
       {%- if invoice.paid_on %}{# France asks for the day on which a paid invoice was paid #}
       <ram:SpecifiedTradePaymentTerms><ram:DueDateDateTime>{{ day(invoice.paid_on) }}</ram:DueDateDateTime></ram:SpecifiedTradePaymentTerms>
       {%- elif invoice.on_account %}{# and forbids any other due date before that of the invoice #}

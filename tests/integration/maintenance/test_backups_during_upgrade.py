@@ -7,6 +7,7 @@ import pytest
 from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import files, restoring, tables
 from store_manager.models import StockMovement
+from store_manager.models.invoices import SALE_FIELDS
 from store_manager.models.quotes import QuotedLine, QuotedSaving, SavedQuote
 from store_manager.schema.packaged import PACKAGED
 from store_manager.services.system import backup_records, upgrades
@@ -37,6 +38,8 @@ WAITING_FOR_1_4 = {
 }
 WAITING_FOR_1_5 = {
     "invoices": {"order_reference"},
+    "type:invoice_line": {"sale"},
+    "type:sale_of_line": set(SALE_FIELDS),
     "order_addresses": {
         *("order_id", "address_id", "order_version", "created_at"),
         *("name", "street", "postcode", "city", "province", "country", "phone"),

@@ -16,10 +16,14 @@ OTHER["province"] = "Brabant"
 OF_CUSTOMER = OTHER | {"business_number": "42"}
 
 
-def paid_order(shop, **values):
+def allow_invoices(shop):
     before = shop_settings.read()
     shop.callback(shop_settings.change, {name: getattr(before, name) for name in SELLER})
     shop.send("PATCH", "/shop", SELLER)
+
+
+def paid_order(shop, **values):
+    allow_invoices(shop)
     return shop.order(shop.product(5), steps=["payment"], **values)
 
 
@@ -61,6 +65,30 @@ def issue_invoice(shop):
     vary = {"buyer": BUYER | OTHER, "entry": Refused(9, "NOT_FOUND"), "buyer_order_number": "PO-7"}
     vary["exemption_kind"] = Refused("EXPORT", "REQUEST_INVALID")
     return Call(f"{paid_order(shop)}/invoices", {"buyer": BUYER}, vary, only=("buyer", "buyer_order_number"))
+
+
+def sales_on_account(shop):
+    """Return the address of an account, and the ids of its two sales."""
+    allow_invoices(shop)
+    user_id = shop.send("POST", "/users", BUYER)["user_id"]
+    shop.send("PUT", f"/users/{user_id}/account", {"limit": 1000})
+    items = [{"product_id": shop.product(5), "quantity": 1}]
+    sale = {"items": items, "user_id": user_id, "payments": [{"method": "STORE_ACCOUNT"}]}
+    return f"/users/{user_id}/account", [shop.send("POST", "/sales", sale)["order_id"] for _ in range(2)]
+
+
+@case("issue_collective_invoice")
+def issue_collective_invoice(shop):
+    account, order_ids = sales_on_account(shop)
+    vary = {"order_ids": order_ids[:1], "buyer": BUYER | OTHER, "buyer_order_number": "PO-7"}
+    vary["exemption_kind"] = Refused("EXPORT", "REQUEST_INVALID")
+    return Call(f"{account}/invoices", {"order_ids": order_ids}, vary, only=("total", "buyer", "buyer_order_number"))
+
+
+@case("list_uninvoiced_sales")
+def list_uninvoiced_sales(shop):
+    account, _ = sales_on_account(shop)
+    return shop.pages(f"{account}/uninvoiced-sales", {"?month": "2020-01"})
 
 
 @case("list_invoices")

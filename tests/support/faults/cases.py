@@ -532,6 +532,13 @@ case("place_order-quote")(partial(use_quote, "/orders", {}))
 case("save_quote-replacement")(partial(use_quote, "/quotes", {}))
 
 
+@case("cancel_invoice-collective")
+def cancel_collective_invoice(shop):
+    account, order_ids = invoices.sales_on_account(shop)
+    wrong = shop.send("POST", f"{account}/invoices", {"order_ids": order_ids})
+    return Call(f"/invoices/{wrong['number']}/cancellation")
+
+
 @case("issue_invoice-again")
 def issue_invoice_again(shop):
     wrong = invoices.invoice(shop)

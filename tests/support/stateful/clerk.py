@@ -29,6 +29,7 @@ MOVES_NOTHING = {
     "remove_address",
     "mail_receipt",
     "cancel_invoice",
+    "issue_collective_invoice",
     "issue_invoice",
     "mail_invoice",
     "print_quote",

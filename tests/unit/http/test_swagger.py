@@ -144,6 +144,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("POST /orders/{order_id}/mails", "POST /purchase-orders/{purchase_order_id}/mails"),
         *("POST /orders/{order_id}/invoices", "GET /invoices", "GET /invoices/{number}", "GET /invoices/{number}.html"),
         *("GET /invoices/{number}.xml", "POST /invoices/{number}/mails", "POST /invoices/{number}/cancellation"),
+        *("GET /users/{user_id}/account/uninvoiced-sales", "POST /users/{user_id}/account/invoices"),
         *(f"{method} /shop/logo" for method in ("GET", "PUT", "DELETE")),
         *("POST /orders/quote.html", "POST /orders/quote/mails"),
         *("POST /quotes", "GET /quotes", "GET /quotes/{quote_id}", "GET /quotes/{quote_id}/quote.html"),
@@ -224,7 +225,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             if not name.endswith(("/spreadsheets", "/photo", "/logo", "/prints")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
-                "POST .*/((?<!quote/)mails|ready-mails|invoices|"
+                "POST .*/((?<!quote/)mails|ready-mails|(?<!account/)invoices|"
                 "payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)",
                 name,
             )
@@ -339,7 +340,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
             continue
         # They only read; a booking has one invoice, an invoice one cancellation, and a quote one withdrawal.
-        if name.endswith(("/availability", "/quote.html", "/invoices", "{number}/cancellation", "/withdrawal")):
+        if name.endswith(("/availability", "/quote.html", "}/invoices", "{number}/cancellation", "/withdrawal")):
             continue
         if operation["tags"] == ["printers"]:  # paper and a pulse are never repeated automatically
             continue

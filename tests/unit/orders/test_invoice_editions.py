@@ -51,7 +51,7 @@ def test_each_edition_keeps_its_pages_its_xml_and_its_mails(monkeypatch, edition
 
 
 @pytest.mark.parametrize(
-    ("edition", "name", "digest"), [(2, "purchase-order", "88e4fb90def5b619"), (3, "paper-3", "37b83bee19cbc189")]
+    ("edition", "name", "digest"), [(2, "purchase-order", "88e4fb90def5b619"), (3, "paper-3", "cb201ee7eeb203c7")]
 )
 def test_each_edition_keeps_its_style_sheet(client, edition, name, digest):
     assert f'href="/static/receipt/{name}.css"' in invoice_documents.render_page(list_issued(edition)["exempt"])

@@ -161,6 +161,7 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/promotions",
         "/users/{user_id}/points/history",
         "/users/{user_id}/account/statement",
+        "/users/{user_id}/account/uninvoiced-sales",
         "/users/reports/debts",
         "/staff",
         "/devices",
