@@ -116,11 +116,11 @@ def test_the_form_changes_the_sort_and_keeps_days_on_the_clock_of_the_shop(page,
 
 def test_an_owner_gives_trade_prices_and_a_quantity_discount_and_renames_the_group(page, site):
     group, wine = f"Trade {unique_word()}", site.product(price="10.00", quantity=30)
-    ada = site.post("/users", {"name": f"Ada {unique_word()}"})
+    ada = site.post("/users", {"name": f"Ada {unique_word()}", "customer_group": "Staff"})
     page.open("/office#/promotions/new")
     page.fill("Name", "Trade price")
-    page.click("Price for a customer group")
-    page.fill("Customer group" if page.find("input", "Customer group") else "New group", group)
+    page.click("Customer group price")
+    page.fill("New group", group)
     page.fill("Percent off", "12,5")
     page.see(f"{group} customers get 12.5% off everything.", f"No customer is in {group} yet")
     page.click("Create the promotion")

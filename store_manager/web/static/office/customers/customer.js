@@ -17,7 +17,6 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
-import { linkButton } from "../consignments/parts.js";
 import { CustomerQuotes } from "../quotes/view.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
@@ -172,9 +171,8 @@ const Orders = ({ orders }) =>
 
 /** @param {User} user */
 function groupCard({ customer_group: name }) {
-  const groups = texts("customer-groups");
-  const link = name && linkButton(href("customers", "groups", name), groups("open"));
-  return name && may("list_promotions") && h(GroupPrices, { name, title: groups("named", { name }), buttons: link });
+  const note = name && h("a", { href: href("customers", "groups", name) }, texts("customer-groups")("named", { name }));
+  return name && may("list_promotions") && h(GroupPrices, { name, note });
 }
 
 /** @param {User} user */

@@ -17,13 +17,13 @@ import { Entry, entryList, Section } from "../section.js";
 
 const t = texts("customer-groups");
 
-/** @param {{ name: string, title: ComponentChildren, buttons?: ComponentChildren }} props */
-export function GroupPrices({ name, title, buttons }) {
+/** @param {{ name: string, note?: ComponentChildren, buttons?: ComponentChildren }} props */
+export function GroupPrices({ name, note, buttons }) {
   const load = useLoad(async () => promotionsOf((await call("GET", "/promotions")).promotions, name), [name]);
   useProductNames((load.data ?? []).flatMap(({ products }) => (products.length > MAX_NAMED ? [] : products)));
   return h(
     Section,
-    { title, buttons },
+    { title: t("prices"), note, buttons },
     loaded(load, (promotions) =>
       promotions.length > 0 ? entryList(promotions.map(drawPromotion)) : nothing(t("usual_prices")),
     ),

@@ -155,9 +155,9 @@ function GroupPage({ name }) {
       ),
       h(GroupPrices, {
         name,
-        title: t("prices"),
         buttons: may("create_promotion") && linkButton(newPromotion, t("add_price")),
       }),
+      "neither",
     ),
   );
 }

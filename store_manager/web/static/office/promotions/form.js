@@ -153,7 +153,7 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
     sort: first?.sort ?? (group ? "trade" : firstSort),
     barcode: promotion?.barcode ?? makeBarcode(),
   }));
-  const groups = useGroups().data;
+  const groups = useGroups();
   const form = useForm(initial);
   const [initialParts] = useState(first?.parts ?? firstParts(firstSort, ALL_GOODS));
   const [parts, setParts] = useState(initialParts);
@@ -210,7 +210,7 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
     }
     notify(t("saved", { name: values.name }));
     // A new group gets its customers next.
-    const [empty] = promotion ? [] : emptyGroups(deal.groups ?? [], groups);
+    const [empty] = promotion ? [] : emptyGroups(deal.groups ?? [], groups.data);
     return empty ? go("customers", "groups", empty) : returnTo(href("promotions"));
   }
 
@@ -274,13 +274,13 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
           { title: t("what") },
           field("name", { required: true, maxLength: 60, hint: t("name_hint") }),
           field("sort", { kind: "radio", options: SORTS.map((one) => [one, t(`sort_${one}`)]), onInput: changeSort }),
-          sort === "trade" && h(GroupChoice, { form, known: groups }),
+          sort === "trade" && h(GroupChoice, { form, load: groups }),
           isKit
             ? h(KitParts, { parts: typedParts, onChange: arrange, onAdd: () => setChoosing(0) })
             : parts.map(drawPart),
           sort === "bundle" && parts.length < MAX_PARTS && h("div", null, opener(t("add_part"), addPart)),
           hasTiers(sort) ? h(Steps, { form }) : h("div", { class: "columns deal-numbers" }, numbers),
-          sort === "quantity" && h(GroupChoice, { form, known: groups }),
+          sort === "quantity" && h(GroupChoice, { form, load: groups }),
         ),
         [
           isKit && h(KitFigures, { parts: typedParts, price: form.values.price, locations: limits.locations }),

@@ -4,6 +4,7 @@ import { findGroup, MAX_GROUP_LENGTH } from "../../shared/customer-groups.js";
 import { isSameGroup } from "../../shared/identities.js";
 import { Field, readField } from "../../ui/form.js";
 import { decimalInput } from "../../ui/formats.js";
+import { loaded } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { MemberCount } from "../customers/group-members.js";
@@ -108,8 +109,9 @@ export function findTierMistake(values, parts) {
 export const emptyGroups = (chosen, known) =>
   known ? chosen.filter((name) => !findGroup(known, name)?.hasCustomers) : [];
 
-/** @param {{ form: FormState, known: Group[] | undefined }} props */
-export function GroupChoice({ form, known }) {
+/** @param {{ form: FormState, load: import("../../ui/loading.js").Load<Group[] | undefined> }} props */
+export function GroupChoice({ form, load }) {
+  const known = load.data;
   const { sort } = form.values;
   const groups = /** @type {string[]} */ (form.values.groups);
   const names = [...(known ?? []).map((one) => one.name), ...groups.filter((name) => !findGroup(known, name))];
@@ -126,6 +128,7 @@ export function GroupChoice({ form, known }) {
   const label = t(sort === "trade" ? "for_groups" : "only_for_groups");
   const empty = emptyGroups(chosenGroups(form.values), known);
   return [
+    Boolean(load.error) && loaded(load, () => null),
     names.length > 0 &&
       h("fieldset", { class: "field" }, h("legend", null, label), h("div", { class: "choices" }, names.map(drawGroup))),
     h(Field, {
@@ -142,7 +145,7 @@ export function GroupChoice({ form, known }) {
 export function Steps({ form }) {
   const steps = typedSteps(form.values);
   const hasQuantities = form.values.sort === "quantity";
-  const options = ["percent", "price"].map((one) => [one, t(`by_${one}`)]);
+  const options = ["percent", "price"].map((one) => [one, t(`step_${one}`)]);
 
   function add() {
     const last = steps[steps.length - 1];
@@ -157,7 +160,11 @@ export function Steps({ form }) {
     const removal = { type: "button", class: "bare", "aria-label": t("remove_step", { number: index + 1 }), onClick };
     return h(
       "div",
-      { class: "tier-step", role: "group", "aria-label": t("step", { number: index + 1 }) },
+      {
+        class: hasQuantities ? "tier-step with-quantity" : "tier-step",
+        role: "group",
+        "aria-label": t("step", { number: index + 1 }),
+      },
       hasQuantities && numberField("from", t("step_from")),
       h(Field, { key: "by", name: nameAt(index, "by"), label: t("by"), kind: "select", options }),
       numberField(by, t(by === "price" ? "unit_price" : "percent")),
