@@ -79,8 +79,8 @@ def _find_wrong_parts(kit: Promotion, found: Mapping[UUID, Product]) -> Iterator
     for number, product_id in enumerate(_pieces_of(kit)):
         product = found[product_id]
         if product.unit or product.open_price:
-            advice = "create a product for the portion"
-            yield FieldError(f"parts[{number}]", f"must be sold by the piece at a fixed price: {advice}")
+            message = "must be sold by the piece at a fixed price: create a product for the portion"
+            yield FieldError(f"parts[{number}]", message)
 
 
 def _find_wrong_price(kit: Promotion, found: Mapping[UUID, Product], settings: Shop) -> Iterator[FieldError]:
@@ -92,9 +92,12 @@ def _find_wrong_price(kit: Promotion, found: Mapping[UUID, Product], settings: S
     places = kit.locations or [one.location for one in settings.all_locations if not one.closed]
     cheapest = min(places, key=cost_at)
     if kit.price > cost_at(cheapest):
-        where = f" at {cheapest}" if len(set(map(cost_at, places))) > 1 else ""
-        advice = "add a product for the packaging"
-        yield FieldError("price", f"is more than the parts cost together{where} ({cost_at(cheapest)}): {advice}")
+        cost = cost_at(cheapest)
+        if all(cost_at(location) == cost for location in places):
+            message = f"is more than the parts cost together ({cost}): add a product for the packaging"
+        else:
+            message = f"is more than the parts cost together at {cheapest} ({cost}): add a product for the packaging"
+        yield FieldError("price", message)
 
 
 def _require_free_barcode(kit: Promotion, settings: Shop) -> None:

@@ -56,7 +56,11 @@ export function useReturnedKits(order, form, addParts) {
   const buttons = kits.map((kit) => {
     const chosen = addParts(form.values, partsOf(kit));
     const onClick = () => chosen && form.set(chosen);
-    return h("button", { type: "button", class: "bare", disabled: !chosen, onClick }, t("choose_kit", kit));
+    return h(
+      "button",
+      { type: "button", class: "bare", disabled: !chosen, onClick },
+      t("choose_kit", { name: kit.name }),
+    );
   });
   return { buttons, onKeyDown };
 }
