@@ -37,7 +37,7 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     assert site.get(f"/users?search={word}")["users"] == []
 
 
-def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
+def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller, tmp_path):
     word, tea = unique_word(), site.product(price="10.00")
     user = site.post("/users", {"name": f"Émile {word}", "phone": "514 555-0177", "customer_group": word})
     order = seller.sell(tea, 2, user_id=user["user_id"])
@@ -63,6 +63,14 @@ def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
     page.click(f"Sale {order['number']}")
     page.see("Refund · Store credit", user["name"])
     page.check("sale")
+
+    seller.sell(tea)
+    page.open(f"/office#/products/{tea['product_id']}")
+    page.click("All buyers")
+    page.see("1 sale with a customer · 1 without", "514 555-0177", order["number"])
+    page.check("buyers")
+    [saved] = save_table(page, tmp_path, "Save as CSV")
+    assert (saved["name"], saved["quantity"]) == (user["name"], "1")
 
 
 def test_yesterdays_orders_are_listed(page, site, seller, today):

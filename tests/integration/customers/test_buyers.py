@@ -9,6 +9,13 @@ from store_manager import clocks
 from store_manager.services.reports import buyers
 from tests.support.shop import shops
 from tests.support.shop.locations import NORTH, limit_caller
+from tests.support.shop.tills import TillClient
+
+
+@pytest.fixture
+def api(app):
+    """Each test has a product of its own."""
+    return TillClient(app)
 
 
 def customer(name, **values):
@@ -28,7 +35,7 @@ def read_all(api, query=""):
 
 @pytest.mark.usefixtures("till")
 def test_each_sale_is_listed_once_with_what_its_customer_still_has(api, monkeypatch):
-    api.on(api.sell(*api.items(3), user_id=customer("Kept")), "returns", items=api.items(), restock=False)
+    api.on(api.sell(*api.items(3), user_id=customer("Kept")), "returns", items=[api.items()[0] | {"restock": False}])
     api.on(api.sell(*api.items(), user_id=customer("Returned")), "returns", items=api.items())
     api.place(*api.items(), user_id=customer("Waiting"))
     in_parts = api.on(api.place(*api.items(5), user_id=customer("Parts")), "payment")

@@ -97,6 +97,7 @@ def test_a_group_is_filtered_in_any_spelling_and_follows_changes_and_erasures(of
     assert groups() == [cafe]
     office.request("DELETE", f"/users/{ada}")
     assert groups() == []
+    index_rows.remove([left_by_a_crash])
     assert "customer_group" in office.request("GET", f"/users?customer_group=a&ids={bob}", status=400).text
 
 
@@ -162,7 +163,7 @@ def test_a_page_costs_a_few_statements_and_no_scan_of_the_cards(office, monkeypa
         return count_request.call_args.kwargs["statements"]
 
     assert cost(f"/users?customer_group={office.word}&limit=50") == 2, "the members, and their rows"
-    assert cost("/users/groups") <= 4
+    assert cost("/users/groups") == 2
     assert cost(f"/users/standings?ids={','.join(ids)}") == 6, "users, accounts, days, twice 12 listings, orders"
     assert cost("/users?sort=highest_debt&limit=5") == 3, "the listing, the accounts, the users"
     assert cost(spending) == cost(f"/users/reports/spending?ids={ids[0]}") <= 20

@@ -47,7 +47,8 @@ function useRows(users, read) {
   return { ...load, of: (/** @type {User} */ user) => known.get(user.user_id) };
 }
 
-const none = () => h("span", { class: "soft" }, "—");
+/** An empty cell would say that there is nothing. */
+const unknown = () => h("span", { class: "soft" }, "…");
 
 /** Return the columns with the figures that the role may see, and a notice if some could not be read. @param {User[]} [users] */
 export function useFigures(users = []) {
@@ -76,7 +77,9 @@ export function useFigures(users = []) {
         title: t("last_visit"),
         place: "figure",
         cell: (user) =>
-          visitOf(user) ? h("span", { class: "number" }, date(String(visitOf(user)))) : standings.of(user) && none(),
+          visitOf(user)
+            ? h("span", { class: "number" }, date(String(visitOf(user))))
+            : !standings.of(user) && unknown(),
         brief: (user) =>
           sortedBy !== "spending" &&
           !debtOf(user) &&
@@ -89,7 +92,7 @@ export function useFigures(users = []) {
       isNumber: true,
       sort: "spending",
       isHighestFirst: true,
-      cell: (user) => (spentBy(user) ? spentText(user) : spending.of(user) && none()),
+      cell: (user) => (spentBy(user) ? spentText(user) : !spending.of(user) && unknown()),
     },
     hasStandings &&
       may("get_account") && {
@@ -98,7 +101,7 @@ export function useFigures(users = []) {
         isNumber: true,
         sort: maySeeDebts() ? "debt" : undefined,
         isHighestFirst: true,
-        cell: (user) => (debtOf(user) ? debtMark(user, String) : standings.of(user) && none()),
+        cell: (user) => (debtOf(user) ? debtMark(user, String) : !standings.of(user) && unknown()),
         brief: (user) => debtOf(user) !== 0 && debtMark(user, (debt) => t("debt_of", { debt })),
       },
   ];

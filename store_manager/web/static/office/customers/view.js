@@ -90,7 +90,7 @@ function Customers() {
       noMatch: state.words ? { title: t("none_found", { words: state.words }) } : undefined,
       summary: figures.failure,
       columns: [
-        { title: t("name"), isLong: true, cell: (user) => user.name, note: contactOf },
+        { title: t("name"), isLong: true, share: 42, cell: (user) => user.name, note: contactOf },
         Boolean(pages.data?.some((user) => user.customer_group)) && {
           title: t("group_column"),
           place: "mark",

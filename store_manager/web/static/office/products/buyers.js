@@ -43,23 +43,19 @@ export function buyersAddress({ product_id, pack_of, tracked }) {
 
 /** @param {boolean} isWhole With all columns. @returns {(Column<Buyer> | false)[]} */
 const columnsOf = (isWhole) => [
+  { title: texts("customers")("customer"), isLong: true, cell: (buyer) => buyer.name },
   {
-    title: texts("customers")("customer"),
-    isLong: true,
-    cell: (buyer) => buyer.name,
-    note: (buyer) => isWhole && buyer.email,
-  },
-  {
-    title: texts("customers")("phone"),
+    title: t("contact"),
     place: "note",
-    cell: (buyer) => buyer.phone && h("span", { class: "number" }, phoneLink(buyer.phone)),
+    cell: ({ phone, email }) => (phone ? h("span", { class: "number" }, phoneLink(phone)) : email),
   },
   { title: t("day"), place: "mark", cell: (buyer) => h("span", { class: "number" }, date(buyer.at)) },
   isWhole && isChain() && { title: texts("ui")("location"), cell: (buyer) => locationName(buyer.location) },
   isWhole && {
     title: t("sale"),
     place: "note",
-    cell: (buyer) => h("a", { class: "number", href: href("sales", buyer.order_id) }, buyer.order_number),
+    brief: (buyer) => h("span", { class: "number" }, buyer.order_number),
+    cell: (buyer) => h("a", { class: "number sale-of-buyer", href: href("sales", buyer.order_id) }, buyer.order_number),
   },
   {
     title: texts("records")("quantity"),
@@ -132,14 +128,12 @@ function BuyerList({ productId, name, back }) {
   const load = useLoad(() => readAll(query, reading), [reading]);
   const title = t("title", { name });
   const { buyers = [], unnamed = 0 } = load.data ?? {};
-  const counts = [t("named", { count: buyers.length }), t("unnamed", { count: unnamed })];
-  const note = [dayRange(days), ...(load.data ? counts : []), isLimited() && texts("records")("only_own_locations")];
-  return h(
-    "div",
-    { class: "stack buyers" },
+  const counts = [t("named", { count: buyers.length }), t("unnamed", { count: unnamed })].join(" · ");
+  const note = [dayRange(days), isLimited() && texts("records")("only_own_locations")].filter(Boolean).join(" · ");
+  return [
     h(
       Heading,
-      { title, note: note.filter(Boolean).join(" · "), back },
+      { title, note, back },
       buyers.length > 0 && [
         h(Action, { run: () => download("/users/buyers", query, `${title}.csv`), class: "quiet" }, t("save")),
         h("button", { type: "button", onClick: () => print() }, t("print")),
@@ -151,9 +145,10 @@ function BuyerList({ productId, name, back }) {
       rows: partOf(load, (all) => all.buyers),
       isWhole: true,
       wraps: true,
-      empty: h(Empty, { title: t("none"), text: t("none_text") }),
+      summary: counts,
+      empty: h(Empty, { title: t("none"), text: `${counts}. ${t("none_text")}` }),
       columns: columnsOf(true),
       ...ROWS,
     }),
-  );
+  ];
 }
