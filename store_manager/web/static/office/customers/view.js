@@ -29,7 +29,7 @@ const t = texts("customers");
 
 const PAGE_SIZE = 50;
 
-/** The API's name of each order. @type {Record<string, string | undefined>} */
+/** The API's name of each order. @type {Record<string, `${"lowest" | "highest"}_${"debt" | "spending"}` | undefined>} */
 const SORTS = {
   debt: "lowest_debt",
   "-debt": "highest_debt",

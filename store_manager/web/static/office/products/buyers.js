@@ -34,7 +34,7 @@ const t = texts("buyers");
 const ON_CARD = 5;
 const FIRST_PERIOD = "days30";
 
-export const maySeeBuyers = () => ["list_buyers", "list_users", "list_orders"].every((operation) => may(operation));
+export const maySeeBuyers = () => may("list_buyers") && may("list_users") && may("list_orders");
 
 /** A pack's buyers are those of its base product. Without a stock there are no movements to tell them. @param {Product} product */
 export function buyersAddress({ product_id, pack_of, tracked }) {
