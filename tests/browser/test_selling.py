@@ -66,7 +66,7 @@ def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller, tm
 
     seller.sell(tea)
     page.open(f"/office#/products/{tea['product_id']}")
-    page.click("All buyers")
+    page.click("See all")
     page.see("1 sale with a customer · 1 without", "514 555-0177", order["number"])
     page.check("buyers")
     [saved] = save_table(page, tmp_path, "Save as CSV")

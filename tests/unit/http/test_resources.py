@@ -46,7 +46,8 @@ def test_a_list_has_twenty_entries_unless_the_caller_says_otherwise(
     find_page = serve(monkeypatch, users, "find_page", Page([USER], None))
 
     assert client.get("/users").json["next"] is None
-    find_page.assert_called_once_with(limit=20, cursor=None, search=None, email=None, ids=None, payment_reference=None)
+    no_filters = dict.fromkeys(("search", "email", "ids", "payment_reference", "customer_group"))
+    find_page.assert_called_once_with(limit=20, cursor=None, **no_filters)
 
 
 @pytest.mark.parametrize(

@@ -163,6 +163,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/users/{user_id}/account/statement",
         "/users/{user_id}/account/uninvoiced-sales",
         "/users/reports/debts",
+        "/users/standings",
+        "/users/buyers",
         "/staff",
         "/devices",
         "/changes",
