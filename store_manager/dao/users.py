@@ -14,7 +14,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from uuid import UUID
 
-ROWS = VersionedRows(User, also_changes=("pending_email", "state", "updated_at", "updated_by", *ERASURE_MARK))
+ROWS = VersionedRows(
+    User, also_changes=("pending_email", "state", "updated_at", "updated_by", "note", "note_version", *ERASURE_MARK)
+)
 
 insert, find, find_many, change = ROWS.insert, ROWS.find, ROWS.find_many, ROWS.change
 

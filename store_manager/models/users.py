@@ -88,7 +88,7 @@ class User(UniqueModel):
     So only its own operations show it (`store_manager.services.customers.notes`).
     """
     note_version = hidden(columns.BigInt())
-    """The `version` at which the note was last written or deleted. A change of another column does not outdate it."""
+    """How often the note was written or deleted. It is the note's ETag, which a change of another column leaves."""
     pending_email = hidden(columns.Text())
     erasure_begun_at = hidden(columns.DateTime())
     erasure_begun_by = hidden(columns.Text())

@@ -7,6 +7,23 @@ from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan, stock_of, total_is
 from tests.support.shop.staff import Team, reopen
 
+WATCH_BROADCASTS = """
+const post = BroadcastChannel.prototype.postMessage;
+window.broadcasts = [];
+BroadcastChannel.prototype.postMessage = function (message) { broadcasts.push(message); post.call(this, message) };
+"""
+READ_DEVICE = """
+const result = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) });
+async function read({ name }) {
+  const database = await result(indexedDB.open(name));
+  const stores = [...database.objectStoreNames].map((one) => database.transaction(one).objectStore(one).getAll());
+  return Promise.all(stores.map(result)).finally(() => database.close());
+}
+indexedDB.databases().then((all) => Promise.all(all.map(read)))
+  .then((disk) => arguments[0](JSON.stringify([disk, { ...localStorage }, { ...sessionStorage }, broadcasts])));
+"""
+"""Returns all that the till has stored, and what it has sent to the customer's display and to other tabs."""
+
 
 def test_a_product_with_only_a_name_and_a_price_sells_without_a_question(page, site):
     name = f"Café {unique_word()}"
@@ -45,6 +62,40 @@ def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
     page.see("Order saved")
     order = booked(site, tea)
     assert [one["order_id"] for one in site.get(f"/orders?search={name}")["orders"]] == [order["order_id"]]
+
+
+def test_a_twin_is_offered_at_the_till_and_their_note_stays_off_the_device(page, site):
+    tea, word, marker = site.product(), unique_word(), "zygomycosis"
+    url = f"/users/{site.post('/users', {'name': f'Zoé {word}'})['user_id']}/note"
+    site.put(url, {"note": "No nuts"})
+    page.sign_in("clerk")
+    open_counter(page)
+    page.driver.execute_script(WATCH_BROADCASTS)
+    scan(page, tea["barcode"])
+    page.click("Customer")
+    page.fill("Customer\u2019s name", f"{word}, ZOE")
+    page.click("Add as a customer")
+    page.click("Save")
+    page.see("Same name")
+    page.check("till-twin")
+    page.click("Use this customer")
+    page.click("Change the note")
+    page.fill("Note", marker)
+    site.put(url, {"note": "No milk"})
+    page.click("Save")
+    page.see("Somebody saved this note in the meantime: No milk")
+    page.click("Replace it with mine")
+    page.see_no("in the meantime")
+    page.click("Done")
+    page.see(marker)
+    page.check("till-note")
+    assert (site.get(url), len(site.get(f"/users?search={word}")["users"])) == ({"note": marker}, 1)
+
+    kept = page.driver.execute_async_script(READ_DEVICE)
+    page.click("Park")
+    page.see_no(marker)
+    kept += page.driver.execute_async_script(READ_DEVICE)
+    assert (word in kept, marker in kept) == (True, False)
 
 
 def test_a_delivery_takes_a_scan_in_any_field_and_keeps_what_was_typed(page, site):

@@ -9,11 +9,17 @@ from store_manager.http import csv as tables
 from tests.support.browser.order_pages import items_of, printed, save_file, save_table
 from tests.support.browser.sites import unique_word
 
+FAIL_SEARCH_FOR_TWINS = """
+const send = fetch;
+window.fetch = (url, more) => url.includes("/twins") ? ((window.fetch = send), Promise.reject()) : send(url, more);
+"""
+
 
 def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):
     word = unique_word()
     page.open("/office#/customers", width=390)
     page.click("Add a customer")
+    page.driver.execute_script(FAIL_SEARCH_FOR_TWINS)
     page.type(f"<b>Zoé</b> {word}", Keys.ENTER)
     page.see("Customer since", "No sales yet.")
     [user] = site.get(f"/users?search={word}")["users"]
@@ -30,6 +36,17 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     page.click("Save")
     page.see("Certificate 12 (QST)", "514 555-0100")
     assert seller.sell(site.product(price="10.00"), user_id=user["user_id"])["total"] == "10.50"
+
+    site.post("/users", {"name": "Luc Roy", "phone": "+1 438 555 0188"})
+    page.click("Edit")
+    page.fill("Phone", "438-555-0188")
+    page.click("Save")
+    page.see("Luc Roy", "Same phone")
+    page.click("Save anyway")
+    page.click("Add a note")
+    page.fill("Note", "No <b>nuts</b>")
+    page.click("Save")
+    page.see("438-555-0188", "No <b>nuts</b>", "Change the note")
 
     page.click("Erase")
     page.click("Erase for good")

@@ -46,6 +46,10 @@ USERS = (
     Example("list_users", query={"limit": "2"}),
     Example("get_user", NEW_USER),
     Example("change_user", NEW_USER, body={"phone": "+1 514 555-0142"}),
+    Example("list_twins", query={"name": "Chen, Sam", "phone": "514 555 0142"}),
+    Example("set_user_note", NEW_USER, body={"note": "Allergic to nuts"}),
+    Example("get_user_note", NEW_USER),
+    Example("delete_user_note", NEW_USER),
     Example("delete_user", NEW_USER),
     Example("set_account", CUSTOMER, body={"limit": "500.00", "due_days": 30}),
     Example(

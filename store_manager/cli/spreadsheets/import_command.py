@@ -106,7 +106,12 @@ def _read_by_row(_context: click.Context, option: click.Parameter, given: tuple[
     help="Assign a field to a column; @C names column C. An import remembers it.",
 )
 @click.option(
-    "--match", "matches", multiple=True, metavar="ROW=SKU", callback=_read_by_row, help="Choose the product of a row."
+    "--match",
+    "matches",
+    multiple=True,
+    metavar="ROW=SKU",
+    callback=_read_by_row,
+    help="Choose the product of a row, or its customer by their id.",
 )
 @click.option(
     "--case-size",

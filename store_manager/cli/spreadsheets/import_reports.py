@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.console import Console
 
+from store_manager.services.spreadsheets.customer_twins import CUSTOMER_CHOSEN
 from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS, HISTORY, PURCHASES
 from store_manager.services.spreadsheets.sheets import Line, Sheet, name_rows
 
@@ -80,6 +81,8 @@ def _list_surprises(surprises: list[Surprise], shown: int) -> None:
         alike = list(group)
         for one in alike[:shown]:
             out.print(f"  row {one.row}: {one.message}")
+            if one.user_id and one.reason != CUSTOMER_CHOSEN:
+                out.print(f"    To use that customer: --match {one.row}={one.user_id}")
         if len(alike) > shown:
             out.print(f"  … and {len(alike) - shown:,} more; --all shows them")
 

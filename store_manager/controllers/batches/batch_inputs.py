@@ -256,6 +256,7 @@ CUSTOMER_BATCH = input_of(
             example=30,
         ),
         **EXPECTED_FIELD,
+        "user_id": IdField(description="The customer to change, whatever their name, phone and e-mail address are"),
     },
     example={"name": "Jane Doe", "email": "jd@example.ca"},
 )

@@ -10,12 +10,13 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.parties import DETAILS
 from store_manager.services.batches.previews import require_as_previewed
-from store_manager.services.batches.resources import ResourceKind
+from store_manager.services.batches.resources import ResourceKind, compare_values
 from store_manager.services.customers import erasures, users
 from store_manager.services.money import accounts
 from store_manager.services.orders import queries
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
+from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator, Mapping
@@ -90,7 +91,9 @@ def _named(customer: dict[str, Any]) -> dict[str, Any]:
 
 
 def find_customer(given: Mapping[str, Any]) -> User | None:
-    """Return the customer that a line names: by e-mail address, or without one by name and phone."""
+    """Return the customer that a line names: by id, or else by e-mail address, or else by name and phone."""
+    if user_id := given.get("user_id"):
+        return lookups.find(users.USERS, user_id)
     if email := given.get("email"):
         return next(iter(users.find_page(limit=1, cursor=None, email=email).items), None)
     return users.find_same(given.get("name") or "", given.get("phone"))
@@ -105,25 +108,34 @@ class CustomerKind(ResourceKind["User"]):
     changeable = ("name", "phone", "tax_exemption", "exempt_from", "customer_group", *DETAILS)
 
     def __init__(self, *, foreign: tuple[str, ...]) -> None:
-        self.foreign = (*foreign, *TERMS)
+        self.foreign = (*foreign, *TERMS, "user_id")
 
     def _set_id(self, line: Line, key: UUID) -> None:
         line.user_id = key
 
     def find_rows(self, lines: list[Line]) -> list[User | None]:
-        """Find each customer by e-mail address, or without one by name and phone."""
+        """Find the customer of each line, as `find_customer` does. All e-mail addresses are looked up together."""
         return [
-            row if line.given.get("email") else find_customer(line.given)
+            row if line.given.get("email") and not line.given.get("user_id") else find_customer(line.given)
             for line, row in zip(lines, super().find_rows(lines), strict=True)
         ]
 
+    def _compare(self, line: Line, row: User) -> None:
+        """Note which values differ. A line that has the customer's id can also change the e-mail address."""
+        self._set_id(line, row.user_id)
+        names = (*self.changeable, "email") if line.given.get("user_id") else self.changeable
+        compare_values(self.resource, line, row, {name: line.given[name] for name in names if name in line.given})
+
     def _plan_new(self, line: Line) -> None:
+        if user_id := line.given.get("user_id"):
+            line.note_error(self.resource.not_found_error(user_id))
+            return
         line.given = _named(line.given)
         super()._plan_new(line)
 
     def _things_of(self, line: Line) -> Iterator[Hashable]:
         yield from super()._things_of(line)
-        if not line.given.get("email"):
+        if not (line.given.get("email") or line.given.get("user_id")):
             yield users.normalize_name_and_phone(line.given["name"], line.given.get("phone"))
 
     def plan(self, lines: list[Line]) -> None:

@@ -66,7 +66,8 @@ class _Users(UniqueResource[User]):
     indexed, event_kind = INDEXED, CUSTOMER
     unique, changeable = (_EMAIL,), _EMAIL
     ended = ResourceState.DELETED
-    erased = (*changeable_columns(User), "pending_email", *ERASURE_MARK)
+    erased = (*changeable_columns(User), "pending_email", "note", *ERASURE_MARK)
+    also_listed = ("note",)
 
     def not_found_error(self, resource_id: UUID) -> UserNotFound:
         """Return the error for an id without a user."""
@@ -88,6 +89,11 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> User:
 def get(user_id: UUID) -> User:
     """Return a user. Raises `UserNotFound`."""
     return lookups.get(USERS, user_id)
+
+
+def find_by_emails(emails: list[str | None]) -> list[User | None]:
+    """Return the user who has each of these e-mail addresses, or None."""
+    return lookups.find_each(USERS, [[_EMAIL.key_of(email)] if email else [] for email in emails])
 
 
 def find_page(
@@ -171,16 +177,18 @@ def normalize_name_and_phone(name: str, phone: str | None) -> tuple[str, str]:
     return normalization.normalize_code(name), "".join(filter(str.isdecimal, phone or ""))
 
 
+def is_meant(user: User, name: str, phone: str | None) -> bool:
+    """Tell whether a line without an e-mail address means a user. A name alone means only a user without one."""
+    is_same = normalize_name_and_phone(user.name, user.phone) == normalize_name_and_phone(name, phone)
+    return is_same and bool(phone or not user.email)
+
+
 def find_same(name: str, phone: str | None) -> User | None:
-    """Return the newest user with this name and phone. A name alone finds only a user without an e-mail address."""
-    wanted, cursor = normalize_name_and_phone(name, phone), None
+    """Return the newest user who `is_meant` by this name and phone."""
+    cursor = None
 
     def keep(user: User) -> bool:
-        return (
-            user.state == ResourceState.ACTIVE
-            and normalize_name_and_phone(user.name, user.phone) == wanted
-            and bool(phone or not user.email)
-        )
+        return user.state == ResourceState.ACTIVE and is_meant(user, name, phone)
 
     while words.words_of(name):
         page = SEARCH.find_page(name, cursor=cursor, limit=1, keep=keep)

@@ -75,7 +75,7 @@ class Hints:
     goods: str | None = None
     """One of `GOODS`."""
     matches: Mapping[int, str] = field(default_factory=dict)
-    """The SKU of the product of a row. An empty one leaves the row out, in any kind of file."""
+    """The SKU of a row's product, or the id of its customer. An empty one leaves the row out, in any kind of file."""
     case_sizes: Mapping[int, int] = field(default_factory=dict)
     """The product's units in each thing that a row counts."""
     accepted_costs: Collection[int] = ()

@@ -187,7 +187,9 @@ def _read_rows(sheet: Sheet, reader: LineReader) -> Iterator[Row]:
         skip = reader.account_for(row, _read_row(row, sheet, reader))
         _keep_item(row, skip, sheet)
         has_accepted_cost = row.number in only_accepted and "cost" in row.filled
-        if row.item.code or row.item.name or has_accepted_cost or hints.matches.get(row.number) == "":
+        has_customer = sheet.kind.name == kinds.CUSTOMERS and row.number in hints.matches
+        is_left_out = hints.matches.get(row.number) == ""
+        if any((row.item.code, row.item.name, has_accepted_cost, has_customer, is_left_out)):
             unused.discard(row.number)
         if skip:
             sheet.skipped.add(SkippedRow(row.number, skip.reason, skip.say(sheet.language)))

@@ -6,7 +6,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.models.claims import ResourceState
-from store_manager.services.spreadsheets import imports
+from store_manager.services.spreadsheets import customer_twins, imports
 from store_manager.services.spreadsheets.faults import Fault, show_amount
 from store_manager.services.spreadsheets.layout import kinds
 from store_manager.services.spreadsheets.readers import known_costs
@@ -14,6 +14,7 @@ from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from uuid import UUID
 
     from store_manager.models.products import Product
     from store_manager.services.spreadsheets.options import Target
@@ -27,6 +28,7 @@ REASONS = (
     "restored",
     "promotion_lost",
     "renamed",
+    *customer_twins.REASONS,
 )
 """The most harmful first."""
 
@@ -37,6 +39,8 @@ class Surprise(NamedTuple):
     row: int
     reason: str
     message: str
+    user_id: UUID | None = None
+    """The customer whom the row may mean."""
 
 
 class _Amounts(NamedTuple):
@@ -48,13 +52,18 @@ class _Amounts(NamedTuple):
 
 def find(sheet: Sheet, target: Target) -> list[Surprise]:
     """Return the surprises of a file, in the order of `REASONS`."""
-    if sheet.kind.name not in (kinds.PRODUCTS, kinds.PRICES, kinds.COSTS):
-        return []
-    surprises = [
-        Surprise(line.row, fault.reason, fault.say(sheet.language))
-        for line, product in _pair_with_products(sheet, target)
-        for fault in _compare(line.values, product, target, sheet.language)
-    ]
+    surprises: list[Surprise] = []
+    if sheet.kind.name == kinds.CUSTOMERS:
+        surprises = [
+            Surprise(row, fault.reason, fault.say(sheet.language), user_id)
+            for row, fault, user_id in customer_twins.find(sheet, target)
+        ]
+    elif sheet.kind.name in (kinds.PRODUCTS, kinds.PRICES, kinds.COSTS):
+        surprises = [
+            Surprise(line.row, fault.reason, fault.say(sheet.language))
+            for line, product in _pair_with_products(sheet, target)
+            for fault in _compare(line.values, product, target, sheet.language)
+        ]
     return sorted(surprises, key=lambda surprise: REASONS.index(surprise.reason))
 
 

@@ -144,7 +144,8 @@ def make_all(notes: Sequence[Note]) -> Iterator[Record]:
             timed = _add_postings(operation.at if operation else clocks.now(), [booking] if booking else [], posted)
             yield Record(*timed, card=card, operation=operation)
         elif isinstance(note, User):
-            yield Record(note.created_at, customer=note)
+            # A repeated creation returns the customer as they are now. What staff have noted since stays off the till.
+            yield Record(note.created_at, customer=note.replace(note=None, note_version=None))
         elif isinstance(note, Shift):
             yield Record(note.closed_at, closed=note)
         elif isinstance(note, Posting) and note.section == CASH_MOVEMENT:

@@ -3,6 +3,7 @@
 import random
 import string
 from unittest.mock import patch
+from uuid import UUID
 
 import pytest
 
@@ -13,9 +14,10 @@ from store_manager.dao import users as user_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.findings import GracePeriod
-from store_manager.services.customers import personal_data
+from store_manager.services.customers import personal_data, users
 from store_manager.services.money import accounts
 from store_manager.services.recovery import recovery
+from tests.support.database.words import find_tables_with
 from tests.support.load.dying_servers import AT_ONCE
 from tests.support.races import follow_once
 from tests.support.servers.mail_servers import SENDER, with_settings
@@ -34,6 +36,7 @@ class Customer:
         self.user_id = api.call("POST", "/users", email=self.email, country="FR", **details)["user_id"]
         self.url = f"/users/{self.user_id}"
         api.call("PUT", f"{self.url}/account", limit=100)
+        api.call("PUT", f"{self.url}/note", note=self.word)
         self.sale = self.buy(user_id=self.user_id)
         self.mail(to=f"{self.word}@work.example")
 
@@ -47,11 +50,7 @@ class Customer:
         return self.api.call("DELETE", self.url, status=status)
 
     def find_tables(self, database):
-        """Return the tables that have the word. Cassandra names the tables, and no Model reads them."""
-        run, keyspace = database.raw.execute, database.keyspace
-        listed = run("SELECT table_name FROM system_schema.tables WHERE keyspace_name = %s", [keyspace])
-        rows = {one["table_name"]: list(run(f"SELECT JSON * FROM {keyspace}.{one['table_name']}")) for one in listed}
-        return {table for table, found in rows.items() if self.word[:6] in str(found).lower()}
+        return find_tables_with(database, self.word[:6])
 
 
 @pytest.fixture
@@ -105,6 +104,7 @@ def test_once_the_account_is_closed_no_colleague_stops_the_erasure(api, customer
         customer.mail()
         api.call("PATCH", customer.url, name=f"{customer.word}son")
         api.call("PUT", f"{customer.url}/account", limit=50)
+        api.call("PUT", f"{customer.url}/note", note=f"{customer.word} again")
 
     follow_once(monkeypatch, accounts, "close", meanwhile)
     client = api.app.test_client()
@@ -113,6 +113,19 @@ def test_once_the_account_is_closed_no_colleague_stops_the_erasure(api, customer
     )
     assert customer.find_tables(database) == set()
     assert api.call("GET", f"{customer.url}/account")["limit"] == "0.00"
+
+
+def test_a_note_that_the_erasure_has_overtaken_is_refused(api, customer, database, monkeypatch):
+    follow_once(monkeypatch, users, "get", lambda _: customer.erase())
+    assert api.call("PUT", f"{customer.url}/note", note=f"{customer.word}s", status=404)["code"] == "USER_NOT_FOUND"
+    assert customer.find_tables(database) == set()
+
+
+def test_the_audit_finds_a_note_on_an_erased_customer(customer, database):
+    customer.erase()
+    assert user_rows.change(user_rows.find(UUID(customer.user_id), serial=True), {"note": customer.word})
+    repair()
+    assert customer.find_tables(database) == set()
 
 
 def test_recovery_deletes_a_mail_that_the_erasure_has_overtaken(customer, database, monkeypatch):

@@ -196,6 +196,10 @@ def test_a_customer_is_found_changed_and_erased(api, jane):
     api.call("PATCH", path, name="Jane Roy")
     assert pick(api.get(path), "name email") == ("Jane Roy", jane["email"])
     assert read(api, search, "users", "name") == [("Jane Roy",)]
+    assert read(api, "/users/twins?name=ROY, jane", "twins", "same_name same_phone") == [(True, False)]
+    api.call("PUT", f"{path}/note", note="No nuts")
+    assert api.get(f"{path}/note") == {"note": "No nuts"}
+    api.request("DELETE", f"{path}/note")
     api.request("DELETE", path)
     assert api.get(search)["users"] == []
 

@@ -92,6 +92,13 @@ def customers(shop):
     return batch("customers", {"name": "Ada", "email": email}, user_values(shop), f"/users?email={email}")
 
 
+@case("batch_customers")
+def chosen_customer(shop):
+    user_id = shop.user()
+    body = {"lines": [{"name": "Eve", "email": f"eve@{shop.word}.example"}]}
+    return Call("/batches/customers", body, {"lines.user_id": user_id}, read=f"/users/{user_id}")
+
+
 @case("batch_prices")
 def prices(shop):
     product_id = shop.product()

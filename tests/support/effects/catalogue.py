@@ -78,6 +78,21 @@ def change_user(shop):
     return Call(url, {"name": "Marie"}, user_values(shop), read=url)
 
 
+@case("set_user_note")
+def set_user_note(shop):
+    url = f"/users/{shop.user()}/note"
+    return Call(url, {"note": "No nuts"}, {"note": "No milk"}, read=url)
+
+
+@case("list_twins")
+def list_twins(shop):
+    shop.send("POST", "/users", {"name": f"Ada {shop.word}", "phone": shop.digits})
+    return [
+        Call("/users/twins?name=Nobody", vary={"?phone": shop.digits}),
+        Call("/users/twins?phone=0", vary={"?name": f"{shop.word} ada"}),
+    ]
+
+
 @case("list_users")
 def list_users(shop):
     ada = shop.user("ada")

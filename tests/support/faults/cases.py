@@ -585,8 +585,20 @@ case("retry_mail")(lambda shop: Call(mail(shop, "FAILED", shop.user()) + "/retry
 @case("delete_user")
 def erase_customer(shop):
     shop.send("PUT", f"/users/{(user_id := shop.user())}/account", {"limit": 100})
+    shop.send("PUT", f"/users/{user_id}/note", {"note": "No nuts"})
     mail(shop, "SENT", user_id)
     return Call(f"/users/{user_id}")
+
+
+@case("delete_user_note")
+def delete_note(shop):
+    shop.send("PUT", url := f"/users/{shop.user()}/note", {"note": "No nuts"})
+    return Call(url)
+
+
+@case("batch_customers-chosen")
+def change_chosen_customer(shop):
+    return Call("/batches/customers", {"lines": [{"user_id": shop.user(), "name": "Eve", "email": "eve@example.ca"}]})
 
 
 # Deliveries and batches

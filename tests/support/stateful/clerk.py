@@ -605,8 +605,12 @@ class Clerk:
         user_id = self.alone("create_user", person)["user_id"]
         for more in ({"tax_exemption": "Yes"}, {"name": "Eva"}):
             self.alone("change_user", more, user_id=user_id)
+        assert self.alone("set_user_note", {"note": "Pays no tax", "tax_exemption": "Yes"}, user_id=user_id) is None
+        assert self.alone("set_user_note", {"note": "Pays no tax"}, user_id=user_id)
+        self.send(self.request("delete_user_note", user_id=user_id))
         for more in ({"tax_exemption": "Yes"}, {"store_credit": "50.00"}, {}):
             self.alone("batch_customers", {"lines": [person | more]})
+            self.alone("batch_customers", {"lines": [{"user_id": user_id} | more]})
         assert (self.as_owner("GET", f"/users/{user_id}")["tax_exemption"], self.balance(user_id=user_id)) == (None, 0)
 
     @scheme()

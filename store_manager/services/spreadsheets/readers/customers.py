@@ -59,19 +59,13 @@ class CustomerReader(LineReader):
                 raise Question("unclear_balance", choices, **named)
 
     def read(self, row: Row) -> None:
-        """Read a customer; first and last name become one name. Without either, a new one is called by the company."""
+        """Read a customer; first and last name become one name. A person may have chosen the row's customer."""
+        row.put("user_id", self.hints.matches.get(row.number))
         row.require("email", "phone", "name", "first_name", "company")
         row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
         row.copy("email", "phone")
-        if "name" not in row.values and (company := row.get("company")):
-            stored = self.target.find_customer_name(row.values.get("email"), row.values.get("phone"))
-            row.put("name", company if stored in (None, company) else None)
-        if "name" not in row.values:
-            row.notes.append(Fault("no_name"))
-            if "email" not in row.values:  # with an address, the batch names only a customer who is new
-                row.put("name", row.values.get("phone"))
-        elif row.filled.keys().isdisjoint(("email", "phone")):
-            row.notes.append(Fault("only_name"))
+        if "user_id" not in row.values:
+            self._complete_name(row)
         self._read_exemption(row)
         self._read_group(row)
         if "opening_balance" in row.filled:
@@ -83,6 +77,18 @@ class CustomerReader(LineReader):
         self._read_details(row)
         if not self._lists_invoices:
             self.report_repeat(row, "email")
+
+    def _complete_name(self, row: Row) -> None:
+        """Call a new customer without a name by the company, or else by the e-mail address or the phone."""
+        if "name" not in row.values and (company := row.get("company")):
+            stored = self.target.find_customer_name(row.values.get("email"), row.values.get("phone"))
+            row.put("name", company if stored in (None, company) else None)
+        if "name" not in row.values:
+            row.notes.append(Fault("no_name"))
+            if "email" not in row.values:  # with an address, the batch names only a customer who is new
+                row.put("name", row.values.get("phone"))
+        elif row.filled.keys().isdisjoint(("email", "phone")):
+            row.notes.append(Fault("only_name"))
 
     def _read_details(self, row: Row) -> None:
         """Give the line its terms, address and numbers. A wrong part of an address does not keep the customer out."""

@@ -9,6 +9,7 @@ import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
 import { language, texts } from "../ui/texts.js";
 import { GroupField } from "./customer-groups.js";
+import { useTwinQuestion } from "./customer-twins.js";
 import { DETAILS, detailFields, usesInvoices } from "./invoices.js";
 
 /** @import { Schema } from "../ui/api.js" */
@@ -17,13 +18,17 @@ import { DETAILS, detailFields, usesInvoices } from "./invoices.js";
 
 const t = texts("customers");
 
-/** `typed` fills in fields of a new customer. @param {{ user?: User, typed?: Values, onSaved: (user: User) => unknown, onClose: () => void }} props */
-export function CustomerForm({ user, typed, onSaved, onClose }) {
+/**
+ * `typed` fills in fields of a new customer. `onTwin` gets the existing customer whom people choose instead of saving.
+ * @param {{ user?: User, typed?: Values, onSaved: (user: User) => unknown, onTwin?: (user: User) => unknown, onClose: () => void }} props
+ */
+export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }) {
   const taxes = shop()?.taxes ?? [];
   const covered = user?.exempt_from?.split(",").map((code) => code.trim().toUpperCase());
   const ticks = Object.fromEntries(taxes.map(({ code }) => [`tax_${code}`, covered?.includes(code) ?? true]));
   const form = useForm({ ...typed, ...user, ...ticks, is_exempt: Boolean(user?.tax_exemption) });
   const [version, setVersion] = useState(user && versionOf(user));
+  const twins = useTwinQuestion(user);
 
   /** @param {Values} values */
   function exemptionOf(values) {
@@ -65,6 +70,10 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
       return onClose();
     }
     const changes = Object.fromEntries(changed);
+    const answer = await twins.ask(changes);
+    if (answer !== "save") {
+      return answer !== "back" && onTwin(answer);
+    }
     const saved = await (user
       ? change(user.user_id, changes)
       : callOnce("POST", "/users", { body: { ...changes, name } }));
@@ -108,5 +117,6 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
           form.values.tax_HST && h(Notice, { kind: "warn" }, t("whole_hst")),
         ],
     ),
+    twins.question,
   );
 }

@@ -15,6 +15,7 @@ import { AccountLine } from "./account.js";
 import { customerOf } from "./basket/basket.js";
 import { parseDeposit } from "./basket/deposit.js";
 import { basketAt, keepForPickUp } from "./checkout.js";
+import { CustomerNote } from "./customer-note.js";
 import { OpenOrderLinks } from "./customer-orders.js";
 import { iconButton } from "./icons.js";
 import { useOrderAddress } from "./order-address.js";
@@ -34,7 +35,7 @@ const orders = texts("orders");
  * Let the clerk find or add a customer. `requireChoice` throws while a name is only typed, as it would be lost.
  * @param {Till} till @param {Customer | null} customer @param {(customer: Customer | null) => void} onChoose
  */
-export function useCustomerChoice(till, customer, onChoose) {
+export function useCustomerChoice(till, customer, onChoose, { offersNewNote = false } = {}) {
   const mayAdd = till.isOnline && till.may("create_user");
   const { search, newCustomer, text } = useCustomerSearch(mayAdd, (user) => onChoose(customerOf(user)));
   function requireChoice() {
@@ -51,7 +52,8 @@ export function useCustomerChoice(till, customer, onChoose) {
         iconButton("close", t("remove", { name: customer.name }), () => onChoose(null)),
       )
     : till.may("list_users") && search;
-  return { chooser, newCustomer, text, requireChoice };
+  const note = customer && h(CustomerNote, { till, userId: customer.user_id, offersNew: offersNewNote });
+  return { chooser: [chooser, note], newCustomer, text, requireChoice };
 }
 
 /** @param {string} label @param {Record<string, unknown>} attributes @param {(value: string) => void} onValue */
@@ -77,7 +79,7 @@ export function CustomerDialog({ till, cart = till.cart, onClose }) {
   const { customer } = cart.basket;
   const [before] = useState(cart.total);
   const totals = { before: money(before), now: money(cart.total) };
-  const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
+  const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen), { offersNewNote: true });
   function finish() {
     choice.requireChoice();
     onClose();

@@ -33,6 +33,8 @@ const PATHS = {
   voucher: "M3 6.5h18V10a2 2 0 0 0 0 4v3.5H3V14a2 2 0 0 0 0-4zM9 10.5h6M9 13.5h4",
   wallet: "M17 8V5H6a1.5 1.5 0 0 0 0 3h14v11H6.5a2 2 0 0 1-2-2V6.5M16 13.5v.01",
   split: "M12 20v-7L5 6M12 13l7-7M5 10.5V6h4.5M19 10.5V6h-4.5",
+  note: "M5 4h14v10l-6 6H5zM19 14h-6v6M8.5 8h7M8.5 11.5h4",
+  pencil: "M5 19l1-4L16 5l3 3L9 18zM14 7l3 3",
   check: "M5 12.5l4.5 4.5L19 7.5",
 };
 

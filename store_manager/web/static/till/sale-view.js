@@ -1,6 +1,7 @@
 // The view of a sale: the basket grows with each scan, is paid, and becomes a slip.
 
 import { toDecimal, toUnits } from "../shared/amounts.js";
+import { useCustomerNote } from "../shared/customer-note.js";
 import { confirm, Dialog } from "../ui/dialog.js";
 import { money, number, time } from "../ui/formats.js";
 import { useLeaveQuestion } from "../ui/leaving.js";
@@ -129,6 +130,8 @@ function Basket({ till, open, onFold }) {
   const slip = slipOf(basket, cart.priced, [], till.places);
   const excess = order?.paid ? toUnits(order.paid, till.places) - cart.priced.total : 0n;
   const mayDiscount = !cart.isPaying && till.mayAsk("batch_prices");
+  const showsCustomer = till.isOnline && !till.isLocked && !order;
+  const customerNote = useCustomerNote(showsCustomer ? basket.customer?.user_id : null).data?.note;
   const discountLine = useCallback(
     (/** @type {OpenDialog["line"]} */ line) => open({ name: "discount", line }),
     [open],
@@ -177,6 +180,19 @@ function Basket({ till, open, onFold }) {
     h(
       "div",
       { class: "sums" },
+      customerNote &&
+        !cart.isPaying &&
+        h(
+          "button",
+          {
+            type: "button",
+            class: "bare note-hint",
+            "aria-haspopup": "dialog",
+            onClick: () => open({ name: "customer" }),
+          },
+          icon("note"),
+          h("span", null, customerNote),
+        ),
       basket.customer &&
         !order &&
         !cart.isPaying &&
@@ -188,7 +204,9 @@ function Basket({ till, open, onFold }) {
       order && Number(order.paid) > 0 && figure(t("already_paid"), String(order.paid)),
       excess > 0n && !cart.isEmpty && figure(t("to_refund"), toDecimal(excess, till.places)),
     ),
-    order ? mayDiscount && h("div", { class: "options" }, discountOption(till, open)) : h(Options, { till, open }),
+    order
+      ? mayDiscount && h("div", { class: "options" }, discountOption(till, open))
+      : h(Options, { till, open, hasCustomerNote: Boolean(customerNote) }),
   );
 }
 
@@ -207,8 +225,8 @@ const option = (picture, label, applies, run) =>
 const discountOption = ({ cart }, open) =>
   option("percent", t("discount"), cart.basket.lines.length > 0, () => open({ name: "discount" }));
 
-/** One row, however many actions the shop has. @param {{till: Till, open: (dialog: OpenDialog | null) => void}} props */
-function Options({ till, open }) {
+/** One row, however many actions the shop has. @param {{till: Till, open: (dialog: OpenDialog | null) => void, hasCustomerNote: boolean}} props */
+function Options({ till, open, hasCustomerNote }) {
   const { cart } = till;
   const { customer, note } = cart.basket;
   const about = [customer?.name, note].filter(Boolean).join(" · ");
@@ -223,6 +241,8 @@ function Options({ till, open }) {
         { type: "button", class: look, onClick: () => open({ name: "customer" }) },
         about ? h("span", null, about) : [icon("person"), t("customer")],
         group && h("span", { class: "soft" }, group),
+        hasCustomerNote &&
+          h("i", { class: "note-sign", role: "img", "aria-label": texts("customers")("note_title") }, icon("note")),
       ),
     !cart.isPaying && [
       till.mayAsk("batch_prices") && discountOption(till, open),

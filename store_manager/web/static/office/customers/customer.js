@@ -13,7 +13,7 @@ import { returnTo } from "../../ui/list/address.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
+import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
@@ -23,6 +23,7 @@ import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../recor
 import { Section } from "../section.js";
 import { AccountHistory, AccountTerms, accountEntries, debtOf, TakePayment } from "./account.js";
 import { GroupPrices } from "./group-prices.js";
+import { NoteCard } from "./note.js";
 import { PointsHistory, pointsOf, voiding } from "./points.js";
 
 /** @import { User } from "../../shared/customer-form.js" */
@@ -96,7 +97,7 @@ function CustomerPage({ user, reload }) {
   /** @param {() => void} close */
   function editor(close) {
     const onClose = () => reload().then(close);
-    return h(CustomerForm, { user, onSaved: onClose, onClose });
+    return h(CustomerForm, { user, onSaved: onClose, onTwin: (twin) => go("customers", twin.user_id), onClose });
   }
 
   const accountProps = account.data && { account: account.data, reload: account.reload };
@@ -132,7 +133,12 @@ function CustomerPage({ user, reload }) {
         accountProps && h(AccountHistory, accountProps),
         points.data && may("list_point_changes") && h(PointsHistory, { userId: user_id, balance: points.data }),
       ],
-      [contact(user), groupCard(user), may("get_statement") && h(AccountTerms, { load: account })],
+      [
+        contact(user),
+        may("get_user_note") && h(NoteCard, { userId: user_id, reloadCustomer: reload }),
+        groupCard(user),
+        may("get_statement") && h(AccountTerms, { load: account }),
+      ],
     ),
   );
 }

@@ -20,6 +20,7 @@ import { Items } from "./matching.js";
 import { MissingOption, OptionsDialog, queryOf } from "./options.js";
 import { useProgress } from "./progress.js";
 import { describeColumns, Notes, Rows, Summary, Surprises } from "./rows.js";
+import { Twins } from "./twins.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
@@ -27,6 +28,7 @@ import { describeColumns, Notes, Rows, Summary, Surprises } from "./rows.js";
 /** @import { Assigned, Layout } from "./layout.js" */
 /** @import { Answer, OnAnswer } from "./matching.js" */
 /** @typedef {Map<number, Answer>} Answers By row. */
+/** @import { OnAnswers } from "./twins.js" */
 /** @import { FileQuery } from "./options.js" */
 /**
  * @typedef {object} Preview
@@ -72,7 +74,7 @@ function ignoreExisting(error) {
 function writeAnswers(answers) {
   /** @param {(answer: Answer) => unknown} read */
   const byRow = (read) => Object.fromEntries([...answers].map(([row, one]) => [row, read(one)]));
-  const matches = byRow((one) => one.product?.sku ?? (one.acceptsCost ? undefined : ""));
+  const matches = byRow((one) => one.product?.sku ?? one.userId ?? (one.acceptsCost ? undefined : ""));
   const case_sizes = byRow((one) => one.case_size ?? undefined);
   const acceptsAny = [...answers.values()].some((one) => one.acceptsCost);
   const accepted_costs = acceptsAny ? byRow((one) => one.acceptsCost) : undefined;
@@ -197,9 +199,11 @@ export function FileImport({ undos, only, location = "", onImported }) {
     accept("costs", false);
   }
 
-  /** @param {Preview} shown @param {number} row @param {Answer | undefined} answer */
-  function answerRow(shown, row, answer) {
-    answer ? ofRows.set(row, answer) : ofRows.delete(row);
+  /** @param {Preview} shown @param {Parameters<OnAnswers>[0]} answers */
+  function answerRows(shown, answers) {
+    for (const [row, answer] of answers) {
+      answer ? ofRows.set(row, answer) : ofRows.delete(row);
+    }
     return look(shown.file, shown.query, shown.countedAt);
   }
 
@@ -296,7 +300,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
         onLayout: () => changeLayout(preview.sheet),
         onCosts: seeCosts,
         onRoundDown: () => readWith({ round_down: true }),
-        onRow: (row, answer) => answerRow(preview, row, answer),
+        onRows: (answers) => answerRows(preview, answers),
         onLocations: () => createLocations(preview),
         onDated: (counted_at) =>
           counted_at
@@ -306,8 +310,8 @@ export function FileImport({ undos, only, location = "", onImported }) {
   ];
 }
 
-/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onLayout: () => void, onCosts: () => void, onRoundDown: () => void, onRow: OnAnswer, onLocations: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
-function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, onLocations, onDated }) {
+/** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onLayout: () => void, onCosts: () => void, onRoundDown: () => void, onRows: OnAnswers, onLocations: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
+function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRows, onLocations, onDated }) {
   const { file, query, sheet, outcomes, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useLayoutEffect(() => {
@@ -316,8 +320,11 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, 
   }, [isDone, needsTime]);
   const { created, changed, before, refused } = countRows(sheet, outcomes);
   const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
+  const isOfCustomers = sheet.kind === "customers";
   const { invoice } = sheet;
   const supplier = query.supplier ?? invoice?.seller;
+  /** @type {OnAnswer} */
+  const onRow = (row, answer) => onRows([[row, answer]]);
   const onAnswer = isDone ? undefined : onRow;
   const hasWork = created + changed + before > 0;
 
@@ -351,10 +358,11 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, 
       h(Finding, { kind: "warn", isBanner: true }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
     invoice && !isDone && before > 0 && h(Finding, { kind: "warn" }, t("invoice_known")),
     !isDone && !hasWork && !isPartOfDelivery && h(Finding, { kind: "good" }, t("nothing_to_do")),
-    !isDone && h(Surprises, { sheet }),
+    !isDone && !isOfCustomers && h(Surprises, { sheet }),
     invoice
       ? h(InvoiceLines, { invoice, sheet, outcomes, supplier, onAnswer })
       : [h(Summary, { sheet, outcomes }), h(Items, { sheet, supplier, onAnswer })],
+    !isDone && isOfCustomers && h(Twins, { twins: sheet.surprises, onAnswers: onRows }),
     h(Notes, { sheet }),
     needsTime && h(CountTime, { file, onDated }),
     bar,

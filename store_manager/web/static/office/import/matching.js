@@ -26,7 +26,7 @@ import { suggestFrom } from "./suggestions.js";
 /** @import { Sheet } from "./batches.js" */
 /** @typedef {Schema<"SpreadsheetItem">} Item */
 /** @typedef {Pick<Schema<"MatchedProduct">, "product_id" | "sku" | "name"> & Partial<Schema<"MatchedProduct">>} Named */
-/** @typedef {{ product: Named | null, case_size?: number | null, acceptsCost?: true }} Answer Without a product or an accepted cost, the row is left out. */
+/** @typedef {{ product: Named | null, case_size?: number | null, acceptsCost?: true, userId?: string }} Answer Without a product, a customer or an accepted cost, the row is left out. */
 /** @typedef {(row: number, answer: Answer | undefined) => Promise<void>} OnAnswer Undefined takes an answer back. */
 
 const t = texts("import");
