@@ -22,7 +22,7 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.hosting.node import jars
 from store_manager.services.shop import shop
-from tests.support.shop.invoices import BUYER, GERMAN, IBAN, invoicing_shop
+from tests.support.shop.invoices import BUYER, GERMAN, IBAN, ON_ACCOUNT, invoice_together, invoicing_shop, open_account
 from tests.support.shop.sale_items import CARD, new_item
 from tests.support.shop.tills import TillClient
 
@@ -147,6 +147,51 @@ def test_the_rules_accept_random_invoices_credit_notes_and_cancellations(api, fi
                 seen.update(re.findall(r"(?:CategoryCode|Parameter><ram:ID)>([A-Z12]+)<", xml))
             assert f"<ram:GrandTotalAmount>{sale['total']}<" in xml_of(api, invoice)
     assert seen.keys() >= {"S", "E", "K", "G", "AE", "B1", "B2", "S1", "S2", "M1", "M2"}
+
+
+def assert_accepted(api, find_faults, invoice):
+    xml = xml_of(api, invoice)
+    assert (find_faults(xml), find_faults(xml, FRENCH)) == ([], [NOT_IN_EUROS]), xml
+    assert_lines_multiply_out(xml)
+
+
+def test_the_rules_accept_one_invoice_of_100_sales_with_its_credit_notes_and_its_cancellation(api, find_faults):
+    """The standard tax of each sale is rounded up by half a cent, so their sum is as far from its rate as it can be."""
+    random = Random(370)
+    with invoicing_shop(iban=IBAN):
+        sweet, user_id = new_item("0.99", 1, on_hand=SALES), open_account(api, business_number="987654321")
+        goods = [new_item("7.77", on_hand=9999, tax_class=one) for one in ("intermediate", "reduced", "zero")]
+        goods.append(new_item("23.90", on_hand=10**7, unit="g", price_per=1000, tax_class="reduced") | {"unit": "g"})
+        goods.append(new_item("45.00", on_hand=None, tracked=False, tax_class="intermediate", name="<Pose> & \x0b"))
+        sales = []
+        for number in range(SALES):
+            chosen = random.sample(goods, random.randint(0, 3))
+            items = [one | {"quantity": random.randint(1, 2500 if "unit" in one else 9)} for one in chosen]
+            options = {"reference": f"Site <{number}> & é"} if number % 2 else {}
+            if items and number % 3 == 0:
+                options["discounts"] = [{"percent": 33, "reason": "Trade", "line": 1}]
+            payments = [{"method": "CARD", "amount": "0.10"}, *ON_ACCOUNT] if number % 5 == 0 else ON_ACCOUNT
+            sales.append(api.sell(sweet, *items, user_id=user_id, payments=payments, **options))
+        api.call("POST", f"/users/{user_id}/account/payments", amount="100.01", method="CARD")
+        before = api.on(sales[1], "returns", items=[sweet])
+        invoice = invoice_together(api, sales, buyer_order_number="PO <7>")
+        after = api.on(sales[-1], "returns", refund="0.05")
+        notes = [api.on(sale, "invoices", entry=sale["entries"][-1]["number"]) for sale in (before, after)]
+        cancellations = [api.call("POST", f"/invoices/{one['number']}/cancellation") for one in (*notes, invoice)]
+    assert Decimal(invoice["total"]) == sum(Decimal(sale["total"]) for sale in sales)
+    assert "<ram:CalculatedAmount>17.00<" in xml_of(api, invoice), "20 % of 82.00 would be 16.40"
+    for document in (invoice, *notes, *cancellations):
+        assert_accepted(api, find_faults, document)
+
+
+@pytest.mark.parametrize("kind", [None, "INTRA_EU"])
+def test_the_rules_accept_one_invoice_of_exempt_sales_that_are_paid(api, find_faults, kind):
+    with invoicing_shop():
+        user_id = open_account(api, **GERMAN, tax_exemption="Article 262 du CGI")
+        sales = [api.sell(new_item("10.00", 1), user_id=user_id, payments=ON_ACCOUNT) for _ in range(2)]
+        debt = api.get(f"/users/{user_id}/account")["debt"]
+        api.call("POST", f"/users/{user_id}/account/payments", amount=debt, method="CARD")
+        assert_accepted(api, find_faults, invoice_together(api, sales, exemption_kind=kind))
 
 
 def test_the_rules_accept_goods_that_are_not_handed_over(api, find_faults):

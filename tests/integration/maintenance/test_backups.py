@@ -33,8 +33,9 @@ from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products, supplier_matches, suppliers
 from store_manager.services.customers import erasures, users
 from store_manager.services.mail import outbox
-from store_manager.services.money import books, gift_cards, opening_balances, payouts, shifts, voids
+from store_manager.services.money import accounts, books, gift_cards, opening_balances, payouts, shifts, voids
 from store_manager.services.orders import (
+    collective_invoices,
     crash_recovery,
     exchanges,
     fulfilments,
@@ -242,6 +243,27 @@ def invoices_are_issued_between_the_reads(shop):
     assert issue(lost).number.startswith(f"{first.series}-R"), lost_number
     cancellation, _ = invoices.cancel(first.number, UTC)
     assert (cancellation.corrects, issue(saved).sequence) == (first.number, cancellation.sequence + 1)
+
+
+@story
+def several_sales_are_invoiced_together_between_the_reads(shop):
+    def sell():
+        return sales.sell(Basket(shop.items(1), "CAD", user_id=user_id), [Tender("STORE_ACCOUNT")])
+
+    def issue(order_ids):
+        return collective_invoices.issue(user_id, order_ids, UTC, ChosenDetails(buyer=Party(**BUYER)))[0]
+
+    shop_settings.change(SELLER)
+    user_id = shops.new_user().user_id
+    accounts.set_terms(user_id, Decimal(100))
+    *saved, lost = (sell().head.order_id for _ in range(3))
+    first = issue(saved)
+    yield "orders"
+    issue([lost])
+    yield RESTORED
+    assert invoices.issue(saved[1], UTC)[0].lines == first.lines
+    invoices.cancel(first.number, UTC)
+    assert issue([*saved, lost]).number.startswith(f"{first.series}-R")
 
 
 @story

@@ -26,7 +26,7 @@ from tests.support import backups, crashes
 from tests.support.database.keyspaces import finish_background_work, own_keyspace, used
 from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.shop import shops
-from tests.support.shop.invoices import BUYER, SELLER
+from tests.support.shop.invoices import BUYER, ON_ACCOUNT, SELLER, invoice_together, open_account
 from tests.support.shop.ledgers import balance
 from tests.support.shop.sale_items import as_clerk, new_item
 from tests.support.shop.tills import TillClient, configured_shop
@@ -73,6 +73,9 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     TillClient(app).call("PUT", f"/orders/{moved}/customer", user_id=user.user_id, replaces=former.user_id)
     invoices.cancel(invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0].number, UTC)
     invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))
+    api = TillClient(app)
+    on_account = {"user_id": open_account(api), "payments": ON_ACCOUNT}
+    invoice_together(api, [api.sell({"product_id": product.product_id, "quantity": 1}, **on_account) for _ in range(2)])
     sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])
     offline = {"sold_at": (clocks.system_time() - timedelta(days=2)).isoformat(), "payments": [{"method": "CARD"}]}
     TillClient(app).post("/sales", {"items": [{"product_id": str(product.product_id), "quantity": 1}], **offline})

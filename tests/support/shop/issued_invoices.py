@@ -4,7 +4,7 @@ from datetime import date
 from decimal import Decimal
 from uuid import UUID
 
-from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
+from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax, SaleOfLine
 from store_manager.models.parties import Party
 
 LYON = Party(
@@ -104,3 +104,14 @@ def list_issued(edition):
         "credit note": credit_note,
         "cancellation": credit_note.replace(revision=1, note=None),
     }
+
+
+def collect(invoice, days):
+    """Return an invoice as a collective one, whose lines were sold in turn on these days of May 2020."""
+    lines = []
+    for line, day in zip(invoice.lines, days, strict=True):
+        sale = SaleOfLine(order_id=UUID(int=day), order_number=f"7KQ4-M2X{day}", entry=1, booked_on=date(2020, 5, day))
+        if day == days[0]:
+            sale.order_reference, sale.delivered_on = "Site <7>", date(2020, 5, 4)
+        lines.append(InvoiceLine(**dict(line) | {"sale": sale}))
+    return invoice.replace(lines=lines)

@@ -1,5 +1,6 @@
 """An issued invoice keeps every byte and its look. Other bytes need a new edition, never a new digest."""
 
+from decimal import Decimal
 from hashlib import sha256
 from pathlib import Path
 
@@ -9,9 +10,10 @@ from store_manager.controllers.mail import bodies
 from store_manager.controllers.money.paper_countries import FRENCH_COUNTRIES
 from store_manager.controllers.orders import invoice_documents
 from store_manager.dao import photos as photo_rows
+from store_manager.models.invoices import InvoiceLine
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.orders import invoices
-from tests.support.shop.issued_invoices import list_issued
+from tests.support.shop.issued_invoices import collect, list_issued
 
 
 @pytest.fixture(autouse=True)
@@ -48,6 +50,28 @@ def test_each_edition_keeps_its_pages_its_xml_and_its_mails(monkeypatch, edition
     files = [invoice_documents.render_xml(one) for name, one in issued.items() if name != "two taxes"]
     mails = [part for page in pages for part in bodies.convert(page)]
     assert (digest_of(pages), digest_of(files), digest_of(mails)) == digests
+
+
+def test_a_collective_invoice_keeps_its_pages_its_xml_and_its_mails():
+    issued = [collect(list_issued(3)[name], (1, 1, 2, 3)) for name in ("on account", "cancellation")]
+    pages = [invoice_documents.render_page(one, language) for one in issued for language in ("en", "fr")]
+    files = map(invoice_documents.render_xml, issued)
+    mails = [part for page in pages for part in bodies.convert(page)]
+    assert digest_of([*pages, *files, *mails]) == "af5900db922b7326"
+    expected = [
+        "Période | Du 1er mai 2020 au 4 mai 2020",
+        "Vente 7KQ4-M2X1 du 1er mai 2020, Site <7> · Livré le 4 mai 2020 · 1 483,40 € taxes comprises",
+        "Sencha, SEN · TVA 20 % | 350 g | 20,00 € / kg | 7,00 €",
+        "Vente 7KQ4-M2X2 du 2 mai 2020, 7,60 € taxes comprises",
+    ]
+    assert [line for line in text_of(issued[0], "fr").splitlines() if line in expected] == expected
+
+
+@pytest.mark.parametrize(("days", "has_xml"), [((1, 2), True), ((1, 2, 3), False)])
+def test_sales_whose_rounded_taxes_the_rules_would_refuse_have_no_xml(days, has_xml):
+    line = InvoiceLine(net=Decimal(103), taxes={"TVA": Decimal(21)})  # 20 % would be 20.6 yen
+    invoice = list_issued(3)["on account"].replace(currency="JPY", lines=[line] * len(days))
+    assert (invoice_documents.find_xml_obstacle(collect(invoice, days)) is None) == has_xml
 
 
 @pytest.mark.parametrize(
