@@ -177,7 +177,8 @@ const Orders = ({ orders }) =>
 
 /** @param {User} user */
 function groupCard({ customer_group: name }) {
-  const note = name && h("a", { href: href("customers", "groups", name) }, texts("customer-groups")("named", { name }));
+  const label = texts("customer-groups")("named", { name });
+  const note = name && h("a", { class: "group-link", href: href("customers", "groups", name) }, label);
   return name && may("list_promotions") && h(GroupPrices, { name, note });
 }
 
