@@ -50,6 +50,7 @@ MAIL_KIND = declare(
 )
 INVOICE_KIND = declare("InvoiceKind", (invoices.INVOICE, invoices.CREDIT_NOTE))
 MISFIT = declare("SaleMisfit", invoices.Misfit)
+PAYMENT_STATUS = declare("InvoicePaymentStatus", invoices.PaymentStatus)
 EXEMPTION_KIND = declare("ExemptionKind", invoices.EXEMPTION_KINDS)
 RECEIPT_KIND = declare("ReceiptKind", _RECEIPT_KINDS)
 POSTING_KIND = declare("PostingKind", _POSTING_KINDS)

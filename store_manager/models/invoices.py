@@ -43,6 +43,17 @@ _MAX_ENTRIES = 100_000
 _WRITER = "store_manager.services.orders.invoices"
 
 
+class PaymentStatus(TextEnum):
+    """How an invoice stands today. It is derived, and never stored."""
+
+    UNPAID = "UNPAID"
+    OVERDUE = "OVERDUE"
+    PAID = "PAID"
+    WRITTEN_OFF = "WRITTEN_OFF"
+    REFUNDED = "REFUNDED"
+    CANCELLED = "CANCELLED"
+
+
 class Misfit(TextEnum):
     """Why a sale can't be on a collective invoice."""
 

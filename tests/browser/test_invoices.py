@@ -28,6 +28,38 @@ def search_the_invoices(page, number, order):
     page.see("Facture d\u2019avoir")
 
 
+def invoice_a_month_on_account(page, site):
+    name, product_id = f"Café {unique_word()}", site.product(price="12.00")["product_id"]
+    user_id = site.post("/users", BUYER | {"name": name})["user_id"]
+    site.call("PUT", f"/users/{user_id}/account", {"limit": 500})
+    sale = {"payments": [{"method": "STORE_ACCOUNT"}], "user_id": user_id}
+    sales = [site.post("/sales", sale | {"items": [{"product_id": product_id, "quantity": n}]}) for n in (1, 2, 4)]
+    site.post(f"/orders/{sales[1]['order_id']}/returns", {"items": [{"product_id": product_id, "quantity": 1}]})
+    page.open("/office#/invoices")
+    page.click("Invoice sales on account")
+    page.click(name)
+    page.click(f"Select {sales[2]['number']}")
+    page.see("$36.00")
+    page.check("invoice-choice")
+    page.click("Continue")
+    page.click("Issue the invoice")
+    page.see("Unpaid", "Still due $24.00", "Credit note 20")
+    page.check("invoice-collective")
+    page.click("Take a payment")
+    page.click("Card")
+    page.click("Save the payment")
+    page.click("Done")
+    page.see_no("Unpaid")
+    assert site.get(f"/users/{user_id}/account")["debt"] == "48.00"
+    page.click(f"Sale {sales[0]['number']}")
+    page.click("Invoice of this sale")
+    [invoice] = site.get(f"/invoices?order_id={sales[0]['order_id']}")["invoices"]
+    page.click(f"Cancel this document {invoice['number']}")
+    page.see("It covers 2 sales")
+    page.click("Issue the cancellation")
+    page.see("first cancel its credit notes")
+
+
 def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
     tea, word = site.product(price="12.00"), unique_word()
     to = site.post("/users", BUYER | {"name": f"Garage {word}", "email": f"{word}@example.ca", "city": None})["email"]
@@ -136,6 +168,7 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_with_the_details_of_a_bus
         page.open(f"/invoices/{cancellation['number']}.html", language="fr", width=800)
         page.see(f"Annule la facture {wrong}")
         page.screenshot("invoice-cancellation")
+        invoice_a_month_on_account(page, site)
 
 
 def test_the_logo_is_uploaded_in_the_settings_and_printed_on_a_roll(page, site, tmp_path):

@@ -111,14 +111,14 @@ test("a receipt is found by its bare number, however many customers have such a 
   }
 });
 
-test("a credit note opens its sale, and one of another location is not shown", async () => {
+test("a credit note opens its page, and one of another location is not shown", async () => {
   const note = { number: "2026-11-0007", kind: "CREDIT_NOTE", order_id: "sale", total: "4.35", currency: "CAD" };
   await openShop(CLERK, {
     "/invoices/2026-11-7": { ...note, buyer: { name: "Léa" }, issued_on: "2026-11-03" },
     "/invoices/2026-11-8": refusal(403),
   });
   const [found] = (await findAll("facture 2026/11/7", false)).groups[0].options;
-  assert.equal(found.address, "#/sales/sale");
+  assert.equal(found.address, "#/invoices/2026-11-0007");
   assert.match(found.amount, /^-4,35/);
   assert.deepEqual(await findAll("2026-11-8", false), { groups: [], failures: [], mayRetry: false });
 });

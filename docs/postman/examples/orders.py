@@ -167,6 +167,8 @@ INVOICES = (
     Example("set_account", BUSINESS, name="Open its account", body={"limit": "500.00"}),
     Example("make_sale", name="Sell to it on account", body=ON_ACCOUNT, saves={"first_sale_id": "answer.order_id"}),
     Example("make_sale", name="Sell to it again", body=ON_ACCOUNT, saves={"second_sale_id": "answer.order_id"}),
+    Example("report_uninvoiced_sales"),
     Example("list_uninvoiced_sales", BUSINESS),
     Example("issue_collective_invoice", BUSINESS, body={"order_ids": ["{{first_sale_id}}", "{{second_sale_id}}"]}),
+    Example("list_invoices", name="List the unpaid invoices", query={"unpaid": "true"}),
 )

@@ -18,14 +18,14 @@ from store_manager.errors import (
 )
 from store_manager.http.contexts import store
 from store_manager.http.fields import DayField, IdField, WholeField
-from store_manager.http.operations import READS_OTHER, Answer, StoreResource, answer, endpoint, path_id
+from store_manager.http.operations import READS_OTHER, READS_REPORT, Answer, StoreResource, answer, endpoint, path_id
 from store_manager.http.pagination import page_of, page_query
-from store_manager.http.representations import Input, Representation
-from store_manager.http.shared_fields import amount, text
+from store_manager.http.representations import Input, Query, Representation
+from store_manager.http.shared_fields import amount, list_of, text
 from store_manager.services.access.roles import CLERK
 from store_manager.services.customers import users
 from store_manager.services.money import accounts
-from store_manager.services.orders import collective_invoices
+from store_manager.services.orders import collective_invoices, uninvoiced_customers
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -58,6 +58,34 @@ UNINVOICED_SALE = Representation(
 )
 UNINVOICED_PAGE = page_of("UninvoicedSalePage", "sales", UNINVOICED_SALE)
 UNINVOICED_QUERY = page_query("UninvoicedSaleQuery", {"month": text("Only the sales of this month", "2026-11")})
+_UNINVOICED_CUSTOMER = Representation(
+    "UninvoicedCustomer",
+    {
+        "user_id": IdField(description="The customer", required=True),
+        "name": text("The customer's name", "Garage Roy", required=True),
+        "month": text("The month of the sales", "2026-11", required=True),
+        "sales": WholeField(description="How many have no invoice", example=4, required=True),
+        "total": amount("Their amount with taxes, before any refund"),
+    },
+)
+UNINVOICED_REPORT = Representation(
+    "UninvoicedCustomers",
+    {
+        "customers": list_of(_UNINVOICED_CUSTOMER, "The customers and their months, in no particular order"),
+        "next": IdField(description="The `cursor` for more customers, also after none", required=True, nullable=True),
+    },
+    rows=("customers",),
+)
+UNINVOICED_REPORT_QUERY = Query(
+    "UninvoicedCustomerQuery",
+    {
+        "from": DayField(
+            description="Only sales that were charged from this day on, which is at most "
+            f"{uninvoiced_customers.MAX_DAYS} days ago; by default, the first of last month"
+        ),
+        "cursor": IdField(description="The `next` of the previous response"),
+    },
+)
 COLLECTIVE_INVOICE_NEW = Input(
     "CollectiveInvoiceNew",
     {
@@ -134,3 +162,21 @@ class CollectiveInvoices(StoreResource):
         return invoices.respond_issued(
             *collective_invoices.issue(user_id, body["order_ids"], store().timezone, details, key)
         )
+
+
+@ns.route("/users/reports/uninvoiced-sales")
+class UninvoicedReport(StoreResource):
+    """The customers who wait for an invoice."""
+
+    @endpoint(
+        ns,
+        "report_uninvoiced_sales",
+        {200: Answer("The customers", UNINVOICED_REPORT)},
+        query=UNINVOICED_REPORT_QUERY,
+        needs=CLERK,
+        reads=READS_REPORT,
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List the customers whose sales on account have no invoice, with an entry for each month."""
+        report = uninvoiced_customers.read(query["from"], store().timezone, query["cursor"])
+        return answer(UNINVOICED_REPORT, report)

@@ -26,7 +26,7 @@ from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterator, Sequence
     from datetime import date, tzinfo
     from decimal import Decimal
     from uuid import UUID
@@ -261,14 +261,23 @@ def find_uninvoiced(
     left = [order_id for order_id, position in positions.items() if before is None or position < before]
     left.sort(key=positions.__getitem__, reverse=True)
     examined, found = left[:MAX_EXAMINED], list[UninvoicedSale]()
-    for order_ids in chunks.split(examined, _PORTION):
-        for order in _read_without_invoice(order_ids):
-            sale = _describe(order, user_id, charges[order.head.order_id], timezone)
-            if sale and locations.is_allowed(sale.location) and str(sale.booked_on).startswith(month or ""):
-                if len(found) == limit:
-                    return paging.Page(found, paging.encode_cursor(positions[found[-1].order.head.order_id]))
-                found.append(sale)
+    for sale in select_uninvoiced(examined, user_id, charges, timezone):
+        if str(sale.booked_on).startswith(month or ""):
+            if len(found) == limit:
+                return paging.Page(found, paging.encode_cursor(positions[found[-1].order.head.order_id]))
+            found.append(sale)
     return paging.Page(found, paging.encode_cursor(positions[examined[-1]]) if len(examined) < len(left) else None)
+
+
+def select_uninvoiced(
+    order_ids: Sequence[UUID], user_id: UUID, charges: dict[UUID, list[open_items.Item]], timezone: tzinfo
+) -> Iterator[UninvoicedSale]:
+    """Yield those of these sales on an account that the caller can invoice. `charges` are the account's, by order."""
+    for portion in chunks.split(order_ids, _PORTION):
+        for order in _read_without_invoice(portion):
+            sale = _describe(order, user_id, charges[order.head.order_id], timezone)
+            if sale and locations.is_allowed(sale.location):
+                yield sale
 
 
 def _position_of(charge: open_items.Item) -> str:

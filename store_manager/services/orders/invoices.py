@@ -62,7 +62,7 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts, bookings, receipts
 from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken, refusals
 from store_manager.services.orders.invoice_contents import ChosenDetails
-from store_manager.services.requests import outcomes, paging
+from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import restores, upgrades
 from store_manager.utils import parallel
@@ -79,7 +79,6 @@ if TYPE_CHECKING:
     from store_manager.services.shop.values import Shop
 
 _NUMBER = re.compile(r"(\d{4}-\d\d(?:-R\d{10})?)-(\d{1,9})", re.ASCII)
-_CURSOR = re.compile(r"\d{6}(R\d{10})?/\d{1,9}")
 _PORTION = 50
 
 
@@ -515,32 +514,6 @@ def find_number(order_id: UUID, entry: int | None) -> str | None:
     )
     found = issued.get(receipts.choose_booking(order, corrected).entries[0].number)
     return found.number if found else None
-
-
-def find_page(*, limit: int, cursor: str | None, order_id: UUID | None, month: str | None) -> paging.Page[Invoice]:
-    """Return a page of invoices, newest first. As with orders, only a lookup finds those of other locations."""
-    position = paging.decode_cursor(cursor, _CURSOR)
-    name, _, sequence = (position or "~/0").partition("/")
-    before, found = (name, int(sequence)), list[Invoice]()
-    listed = sorted(list_of_order(order_id), key=_position_of, reverse=True) if order_id else _walk(before, month or "")
-    for invoice in listed:
-        is_wanted = _position_of(invoice) < before and invoice.series.startswith(month or "")
-        if is_wanted and (order_id or locations.is_allowed(invoice.location)):
-            if len(found) == limit:
-                return paging.Page(found, paging.encode_cursor("/".join(map(str, _position_of(found[-1])))))
-            found.append(invoice)
-    return paging.Page(found, None)
-
-
-def _position_of(invoice: Invoice) -> tuple[str, int]:
-    return invoice.series.replace("-", ""), invoice.sequence
-
-
-def _walk(before: tuple[str, int], month: str) -> Iterator[Invoice]:
-    for series in invoice_rows.list_series():
-        name = series.replace("-", "")
-        if name <= before[0] and series.startswith(month):
-            yield from walk_series(series, before[1] if name == before[0] else invoice_rows.AFTER_ALL)
 
 
 def walk_series(series: str, before: int = invoice_rows.AFTER_ALL) -> Iterator[Invoice]:

@@ -128,6 +128,23 @@ def split_refund(order: Order, version: int) -> tuple[Decimal, Decimal]:
     return settled, ZERO - sum(one.collected for one in refunds if _is_on_account(one))
 
 
+def sum_meant_for_account(order: Order) -> Decimal:
+    """Return what an offline till has put on an account that could not take it, and a review would charge now."""
+    payments = present_payments(order).values()
+    if all(one.method != MEANT_FOR_ACCOUNT for one in payments):
+        return ZERO
+    refunds = present_refunds(order).values()
+    _, sold = split_sale(order)
+    taken_off = sum(split_refund(order, version)[1] for version in {one.version for one in refunds})
+    charged = sum(one.collected for one in (*payments, *refunds) if one.card_kind == ACCOUNT)
+    return max(sold - taken_off - charged, ZERO)
+
+
+def is_refunded_whole(order: Order) -> bool:
+    """Tell whether an order was paid, and all of that was paid back."""
+    return ZERO < order.paid <= order.paid_back
+
+
 def _is_on_account(entry: Entry) -> bool:
     return entry.card_kind == ACCOUNT or entry.method == MEANT_FOR_ACCOUNT
 

@@ -7,6 +7,7 @@ from store_manager.services.shop import shop as shop_settings
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.locations import in_chain
 from tests.support.effects.promotions import promote
+from tests.support.effects.tills import day
 from tests.support.servers.mail_servers import SENDER, with_settings
 from tests.support.shop.invoices import BUYER, IBAN, SELLER
 from tests.support.shop.locations import NORTH
@@ -91,10 +92,19 @@ def list_uninvoiced_sales(shop):
     return shop.pages(f"{account}/uninvoiced-sales", {"?month": "2020-01"})
 
 
+@case("report_uninvoiced_sales")
+def report_uninvoiced_sales(shop):
+    account, _ = sales_on_account(shop)
+    vary = {"?from": day(2), "?cursor": shop.send("GET", account)["card_id"]}
+    return Call("/users/reports/uninvoiced-sales", vary=vary, only=("customers",))
+
+
 @case("list_invoices")
 def list_invoices(shop):
     first, _ = invoice(shop), invoice(shop)
-    return shop.pages("/invoices", {"?order_id": first["order_id"], "?month": "2020-01"})
+    vary = {"?order_id": first["order_id"], "?month": "2020-01", "?search": first["order_number"]}
+    vary |= {"?user_id": shop.user(), "?unpaid": "true", "?overdue": "true", "?corrects": first["number"]}
+    return shop.pages("/invoices", vary)
 
 
 @case("print_invoice")

@@ -42,14 +42,17 @@ export const describeAccount = ({ debt, available }) =>
 
 /**
  * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
- * `unpaid` also has what was written off. After a payment, `onDone` replaces `onClose`.
- * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown }} props
+ * `unpaid` also has what was written off. The form begins with what is due of an invoice, if that is `invoiced`.
+ * After a payment, `onDone` replaces `onClose`.
+ * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, invoiced?: string, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown }} props
  */
-export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, onClose, onDone = onClose }) {
+export function PaymentDialog({ account, unpaid = account.debt, invoiced, till: ownTill, onClose, onDone = onClose }) {
   const { user_id } = account;
   const debt = Number(account.debt) > 0 ? account.debt : unpaid;
   const tills = ownTill === undefined ? (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]) : [];
-  const form = useForm({ amount: "", method: "CASH", till: tills[0] && (deviceTill() ?? tills[0][0]) });
+  const isPartOfDebt = Number(invoiced) < Number(debt);
+  const amount = isPartOfDebt ? decimalInput(invoiced) : "";
+  const form = useForm({ amount, method: "CASH", till: tills[0] && (deviceTill() ?? tills[0][0]) });
   const [done, setDone] = useState(/** @type {{ payment: Payment, change: bigint } | null} */ (null));
 
   /** @param {import("../ui/form.js").Values} values */
@@ -111,7 +114,7 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
       h(Field, {
         name: "amount",
         label: t("amount"),
-        hint: t("amount_hint", { amount: money(debt) }),
+        hint: t(isPartOfDebt ? "part_hint" : "amount_hint", { amount: money(debt) }),
         placeholder: decimalInput(debt),
         kind: "money",
         min: decimalOf(1n),

@@ -74,8 +74,43 @@ export const titleOf = ({ kind, number }) => t(kind, { number });
 /** Return what a document cancels, if it is a cancellation. @param {Invoice} invoice */
 export const noteOf = ({ is_cancellation, corrects }) => is_cancellation && t("cancels", { number: corrects });
 
-/** What can be done with an issued invoice, for a row of buttons or a menu. @param {{ invoice: Invoice, lang?: string, cancel?: (() => unknown) | false }} props */
-export function InvoiceButtons({ invoice, lang, cancel }) {
+/** Return the total of a document, with a minus for a credit note. @param {Invoice} invoice */
+export const signedTotal = ({ kind, total, currency }) => money(kind === "INVOICE" ? total : `-${total}`, currency);
+
+/** @type {Record<string, string | undefined>} */
+const TONES = { PAID: "good", UNPAID: "warn", OVERDUE: "bad" };
+
+/** Return the mark of how an invoice stands. A credit note has one only once it is cancelled. @param {Invoice} invoice @param {string | false} [amount] */
+export const paymentMark = ({ payment_status: status }, amount) =>
+  status && h("span", { class: `mark ${TONES[status] ?? ""}` }, t(`status_${status}`), amount && ` ${amount}`);
+
+/** Say how many sales a collective invoice has. @param {Invoice} invoice */
+export const coverageOf = (invoice) => invoice.is_collective && t("covers", { count: invoice.sales.length });
+
+/** Ask, and then cancel an invoice or a credit note. @param {Invoice} invoice */
+export async function cancelInvoice(invoice) {
+  const title = t("cancel_question", { title: titleOf(invoice) });
+  const warning = invoice.is_collective && t("cancel_collective", { count: invoice.sales.length });
+  const text = [warning, t("cancel_text")].filter(Boolean).join(" ");
+  if (await confirm({ title, text, action: t("issue_cancellation"), isDanger: true })) {
+    await call("POST", "/invoices/{number}/cancellation", { path: { number: invoice.number } }).catch((error) => {
+      throw error instanceof Refused && error.code === "CONFLICT" ? new Mistake(t("has_notes")) : error;
+    });
+  }
+}
+
+/** Name the first detail that an invoice lacks. Any other error stays. @param {unknown} error @returns {never} */
+export function explainMissingDetails(error) {
+  const errors = error instanceof Refused && error.code === "INVOICE_DETAILS_MISSING" && error.problem.errors;
+  if (errors) {
+    const [who, name] = errors[0].param.split(".");
+    throw new Mistake(t(`lacks_${who}`, { name: t(name), advice: explainField(errors[0].message) }));
+  }
+  throw error;
+}
+
+/** What can be done with an issued invoice, for a row of buttons or a menu. @param {{ invoice: Invoice, lang?: string, cancel?: (() => unknown) | false, hasPrint?: boolean }} props */
+export function InvoiceButtons({ invoice, lang, cancel, hasPrint = true }) {
   const { number, order_id } = invoice;
   const findAddress = async () =>
     addressOfCustomer((await call("GET", "/orders/{order_id}", { path: { order_id } })).user_id);
@@ -84,7 +119,7 @@ export function InvoiceButtons({ invoice, lang, cancel }) {
   return h(
     Fragment,
     null,
-    h(Action, { ...look("print"), run: () => printInvoice(number, lang) }, t("print")),
+    hasPrint && h(Action, { ...look("print"), run: () => printInvoice(number, lang) }, t("print")),
     mayMail("mail_invoice") &&
       h(MailButton, {
         ...look("mail"),
@@ -147,34 +182,8 @@ function InvoiceDialog({ order_id, onClose }) {
 
   /** @param {Schema<"InvoiceNew">} body */
   async function issue(body) {
-    try {
-      await call("POST", "/orders/{order_id}/invoices", { path: { order_id }, body });
-    } catch (error) {
-      const errors = error instanceof Refused && error.code === "INVOICE_DETAILS_MISSING" && error.problem.errors;
-      if (errors) {
-        const [who, name] = errors[0].param.split(".");
-        throw new Mistake(t(`lacks_${who}`, { name: t(name), advice: explainField(errors[0].message) }));
-      }
-      throw error;
-    }
+    await call("POST", "/orders/{order_id}/invoices", { path: { order_id }, body }).catch(explainMissingDetails);
     await load.reload();
-  }
-
-  /** @param {Invoice} invoice */
-  async function cancel(invoice) {
-    const title = t("cancel_question", { title: titleOf(invoice) });
-    if (
-      await confirm({
-        title,
-        text: t("cancel_text"),
-
-        action: t("issue_cancellation"),
-        isDanger: true,
-      })
-    ) {
-      await call("POST", "/invoices/{number}/cancellation", { path: { number: invoice.number } });
-      await load.reload();
-    }
   }
 
   const options = ["en", "fr"].map((value) => [value, texts("mails")(`language_${value}`)]);
@@ -186,15 +195,22 @@ function InvoiceDialog({ order_id, onClose }) {
       const documents = invoices.map((invoice) => {
         const stands = standing.includes(invoice);
         const hasNotes = standing.some(({ corrects }) => corrects === invoice.number);
-        const note = stands ? hasNotes && t("has_notes") : noteOf(invoice) || t("cancelled");
+        const notes = [noteOf(invoice) || coverageOf(invoice), stands && hasNotes && t("has_notes")];
+        const note = notes.filter(Boolean).join(" ");
         const mayCancel = stands && !hasNotes && may("cancel_invoice");
         return [
-          h("p", null, h("strong", null, titleOf(invoice)), ` · ${invoice.buyer.name} · ${money(invoice.total)}`),
+          h(
+            "p",
+            null,
+            h("strong", null, titleOf(invoice)),
+            ` · ${invoice.buyer.name} · ${money(invoice.total)} `,
+            paymentMark(invoice),
+          ),
           note && h("p", { class: "soft small" }, note),
           h(
             "div",
             { class: "buttons" },
-            h(InvoiceButtons, { invoice, lang, cancel: mayCancel && (() => cancel(invoice)) }),
+            h(InvoiceButtons, { invoice, lang, cancel: mayCancel && (() => cancelInvoice(invoice).then(load.reload)) }),
           ),
         ];
       });
@@ -203,7 +219,8 @@ function InvoiceDialog({ order_id, onClose }) {
         const form = may("issue_invoice") && h(BuyerForm, { order, customer, wrong, issue, onClose });
         return h("div", { class: "stack" }, documents, form || (!wrong && h("p", null, t("none"))));
       }
-      const open = listRefunds(order).filter(({ number }) => !standing.some(({ entry }) => entry === number));
+      const credited = standing.filter(({ kind }) => kind === "CREDIT_NOTE").map(({ entry }) => entry);
+      const open = listRefunds(order).filter(({ number }) => !credited.includes(number));
       return h(
         "div",
         { class: "stack" },
@@ -221,9 +238,9 @@ function InvoiceDialog({ order_id, onClose }) {
 
 /**
  * After a cancellation, the form begins with the details that were `wrong`.
- * @param {{ order: Order, customer: Schema<"User"> | null, wrong: Invoice | undefined, issue: (body: Schema<"InvoiceNew">) => Promise<void>, onClose: () => void }} props
+ * @param {{ order: Order, customer: Schema<"User"> | null, wrong?: Invoice, issue: (body: Schema<"InvoiceNew">) => Promise<void>, onClose: () => void }} props
  */
-function BuyerForm({ order, customer, wrong, issue, onClose }) {
+export function BuyerForm({ order, customer, wrong, issue, onClose }) {
   const form = useForm({ ...customer, country: customer?.country ?? shop()?.country, ...wrong, ...wrong?.buyer });
   const lacking = listLacking(order);
   /** @param {Values} values */

@@ -99,7 +99,12 @@ export function AccountTerms({ load }) {
     hasAccount(account)
       ? factList([
           [t("limit"), money(account.limit)],
-          [t("due_days"), String(account.due_days)],
+          [
+            t("due_days"),
+            account.due_from_month_end
+              ? t("days_from_month_end", { days: account.due_days })
+              : String(account.due_days),
+          ],
           [t("WRITE_OFF"), Number(account.written_off) > 0 && money(account.written_off)],
         ])
       : nothing(records("account_text")),
@@ -233,11 +238,13 @@ function Correction({ userId, payment, onClose }) {
 /** @param {DialogProps} props */
 function Terms({ account, onClose }) {
   const limit = Number(account.limit) ? decimalInput(account.limit) : "";
-  const form = useForm({ limit, due_days: String(account.due_days) });
+  const form = useForm({ limit, due_days: String(account.due_days), from_month_end: account.due_from_month_end });
   /** @param {Values} values */
-  async function onSubmit({ limit, due_days }) {
+  async function onSubmit({ limit, due_days, from_month_end }) {
     const path = { user_id: account.user_id };
-    await call("PUT", "/users/{user_id}/account", { path, body: { limit, due_days } });
+    // Without what is unchanged, an older server takes the request too.
+    const due_from_month_end = from_month_end === Boolean(account.due_from_month_end) ? undefined : from_month_end;
+    await call("PUT", "/users/{user_id}/account", { path, body: { limit, due_days, due_from_month_end } });
     await onClose();
   }
   return h(
@@ -248,6 +255,12 @@ function Terms({ account, onClose }) {
       { form, submit: t("save"), onSubmit, onCancel: onClose },
       h(Field, { name: "limit", label: t("limit"), hint: t("limit_hint"), kind: "money", required: true, min: 0 }),
       h(Field, { name: "due_days", label: t("due_days"), kind: "whole", required: true, max: 365 }),
+      h(Field, {
+        name: "from_month_end",
+        label: t("from_month_end"),
+        hint: t("from_month_end_hint"),
+        kind: "checkbox",
+      }),
     ),
   );
 }

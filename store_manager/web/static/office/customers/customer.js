@@ -2,7 +2,7 @@
 
 import { CustomerForm } from "../../shared/customer-form.js";
 import { noteErased } from "../../shared/erasures.js";
-import { ADDRESS } from "../../shared/invoices.js";
+import { ADDRESS, usesInvoices } from "../../shared/invoices.js";
 import { phoneLink } from "../../shared/orders/contact.js";
 import { isSale } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
@@ -17,6 +17,8 @@ import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
+import { invoicesOf } from "../invoices/list.js";
+import { CustomerWaiting } from "../invoices/waiting.js";
 import { CustomerQuotes } from "../quotes/view.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
@@ -100,6 +102,7 @@ function CustomerPage({ user, reload }) {
     return h(CustomerForm, { user, onSaved: onClose, onTwin: (twin) => go("customers", twin.user_id), onClose });
   }
 
+  const mayInvoice = Boolean(account.data?.lines.length) && usesInvoices() && may("issue_collective_invoice");
   const accountProps = account.data && { account: account.data, reload: account.reload };
   return h(
     RecordPage,
@@ -114,6 +117,7 @@ function CustomerPage({ user, reload }) {
         accountProps && h(TakePayment, accountProps),
       ],
       menu: [
+        usesInvoices() && may("list_invoices") && h("a", { href: invoicesOf(user_id) }, texts("invoices")("title")),
         accountProps && accountEntries(accountProps),
         points.data && voiding(points.data, points.reload),
         may("list_addresses") && h(Action, { run: exportAddresses }, t("export_addresses")),
@@ -128,6 +132,7 @@ function CustomerPage({ user, reload }) {
     },
     columns(
       [
+        mayInvoice && h(CustomerWaiting, { userId: user_id }),
         may("list_orders") && h(Orders, { orders }),
         h(CustomerQuotes, { userId: user_id }),
         accountProps && h(AccountHistory, accountProps),

@@ -1,6 +1,6 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
-import { titleOf } from "../../shared/invoices.js";
+import { coverageOf, paymentMark, titleOf } from "../../shared/invoices.js";
 import { OrderAddress } from "../../shared/orders/address.js";
 import { phoneLink, ReadyMail, useCustomer } from "../../shared/orders/contact.js";
 import { CORRECTIONS, listCorrections } from "../../shared/orders/corrections.js";
@@ -127,12 +127,19 @@ function Buyer({ order }) {
   );
 }
 
-/** The search and the list of invoices lead here, so the sale's invoices come first. @param {{ order: Order }} props */
+/** @param {{ order: Order }} props */
 function Details({ order: { order_id, location, history, entries, reference, lines, created_at, quote_id } }) {
   const request = { query: { order_id, limit: 100 }, quiet: true };
   const issued = useLoad(async () => (may("list_invoices") ? call("GET", "/invoices", request) : null), [order_id]);
   const invoices = (issued.data?.invoices ?? []).map((invoice) =>
-    h("div", null, titleOf(invoice), h("div", { class: "soft small" }, invoice.buyer.name)),
+    h(
+      "div",
+      null,
+      h("a", { href: href("invoices", invoice.number) }, titleOf(invoice)),
+      " ",
+      paymentMark(invoice),
+      h("div", { class: "soft small" }, coverageOf(invoice) || invoice.buyer.name),
+    ),
   );
   const till = entries[0]?.till;
   const cards = lines.flatMap(({ card_id, name }) =>

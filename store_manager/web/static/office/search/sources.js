@@ -176,7 +176,7 @@ async function findSales(text) {
   return { results: [...receipts, ...others], hasMore: Boolean(page?.next) };
 }
 
-/** An invoice opens as its sale. One of another location is refused, and is then not the caller's to see. @type {Source["find"]} */
+/** An invoice of another location is refused, and is then not the caller's to see. @type {Source["find"]} */
 async function findInvoices(text) {
   const number = text.match(INVOICE_NUMBER)?.slice(1).filter(Boolean).join("-");
   const invoice =
@@ -185,7 +185,7 @@ async function findInvoices(text) {
     return NOTHING;
   }
   const result = {
-    address: href("sales", invoice.order_id),
+    address: href("invoices", invoice.number),
     title: texts("invoices")(invoice.kind, { number: invoice.number }),
     note: joined(invoice.buyer.name, date(invoice.issued_on)),
     amount: money(invoice.kind === "INVOICE" ? invoice.total : `-${invoice.total}`, invoice.currency),
@@ -231,7 +231,7 @@ const SOURCES = [
   { name: "customers", icon: "customers", needs: ["list_users"], find: unlessTooLong(findCustomers) },
   { name: "sales", icon: "sales", needs: ["list_orders"], find: unlessTooLong(findSales) },
   { name: "quotes", icon: "file", needs: ["list_quotes"], find: unlessTooLong(findQuotes) },
-  { name: "invoices", icon: "file", needs: ["get_invoice", "list_orders"], find: findInvoices },
+  { name: "invoices", icon: "file", needs: ["get_invoice"], find: findInvoices },
   { name: "suppliers", icon: "stock", needs: ["list_suppliers"], find: unlessTooLong(findSuppliers) },
 ];
 

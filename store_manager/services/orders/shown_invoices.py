@@ -1,0 +1,120 @@
+"""Invoices as callers see them: with what is still due, which no invoice stores.
+
+It is read from the customer's account for each response, so it always agrees with the statement. After a sale A of 30
+and a later sale B of 20, each with its own invoice:
+
+    then                  A                  B
+    a payment of 10       UNPAID, 20 due     UNPAID, 20 due
+    A's last day passes   OVERDUE, 20 due    UNPAID, 20 due
+    a refund of 5 on B    OVERDUE, 20 due    UNPAID, 15 due
+    a payment of 25       PAID               UNPAID, 10 due
+    a write-off of 10     PAID               WRITTEN_OFF
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any
+
+from store_manager import clocks
+from store_manager.dao import orders as order_rows
+from store_manager.models.gift_cards import ACCOUNT
+from store_manager.models.invoices import INVOICE, PaymentStatus
+from store_manager.money import ZERO
+from store_manager.services.money import accounts
+from store_manager.services.orders import invoices, money_taken
+from store_manager.utils import parallel
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import tzinfo
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.invoices import Invoice
+    from store_manager.models.orders import Order
+    from store_manager.services.money import open_items
+
+
+@dataclass(frozen=True)
+class ShownInvoice:
+    """An invoice as it stands today. Its other attributes are those of `invoice`."""
+
+    invoice: Invoice
+    user_id: UUID | None
+    payment_status: PaymentStatus | None = None
+    amount_due: Decimal = ZERO
+    amount_overdue: Decimal = ZERO
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.invoice, name)
+
+
+class Reader:
+    """Reads how invoices stand. It serves one request, in which it reads each account once."""
+
+    def __init__(self, timezone: tzinfo) -> None:
+        self._timezone = timezone
+        self._today = clocks.day_of(clocks.now(), timezone)
+        self._charges_by_account: dict[UUID, dict[UUID, list[open_items.Item]]] = {}
+
+    def read_dues(self, invoice: Invoice, order: Order | None) -> ShownInvoice:
+        """Return an invoice as it stands unless it was cancelled. `order` is that of its first sale."""
+        if order is None:
+            return ShownInvoice(invoice, None)
+        if invoice.kind != INVOICE or invoice.is_cancellation:
+            return ShownInvoice(invoice, order.head.user_id)
+        charges = self._list_charges(invoice, order)
+        uncharged = _sum_uncharged(invoice, order, charges)
+        due = uncharged + sum(charge.open for charge in charges)
+        overdue = sum((charge.open for charge in charges if charge.due_on(self._timezone) < self._today), ZERO)
+        if invoice.due_on and str(invoice.due_on) < str(self._today):
+            overdue += uncharged
+        if due:
+            status = PaymentStatus.OVERDUE if overdue else PaymentStatus.UNPAID
+        elif any(charge.written_off for charge in charges):
+            status = PaymentStatus.WRITTEN_OFF
+        else:
+            status = PaymentStatus.REFUNDED if _is_refunded(invoice, order) else PaymentStatus.PAID
+        return ShownInvoice(invoice, order.head.user_id, status, due, overdue)
+
+    def _list_charges(self, invoice: Invoice, order: Order) -> list[open_items.Item]:
+        card_id = next((entry.card_id for entry in order.entries if entry.card_kind == ACCOUNT), None)
+        if card_id is None:
+            return []
+        if card_id not in self._charges_by_account:
+            self._charges_by_account[card_id] = accounts.list_items_by_order(card_id)
+        return [charge for sale in invoice.sales for charge in self._charges_by_account[card_id].get(sale.order_id, ())]
+
+
+def _read_other_orders(invoice: Invoice) -> list[Order]:
+    return list(order_rows.find_many(sale.order_id for sale in invoice.sales[1:]).values())
+
+
+def _sum_uncharged(invoice: Invoice, first: Order, charges: Sequence[open_items.Item]) -> Decimal:
+    """Return what offline tills have sold past the account's limit. A manager's review charges it."""
+    lacks_charges = sum(charge.charged for charge in charges) < invoice.on_account
+    orders = [first, *_read_other_orders(invoice)] if lacks_charges else [first]
+    return sum(map(money_taken.sum_meant_for_account, orders), ZERO)
+
+
+def _is_refunded(invoice: Invoice, first: Order) -> bool:
+    """Tell whether all sales of an invoice were refunded whole."""
+    return money_taken.is_refunded_whole(first) and all(map(money_taken.is_refunded_whole, _read_other_orders(invoice)))
+
+
+def mark_cancelled(found: Sequence[ShownInvoice]) -> list[ShownInvoice]:
+    """Return the same documents, with nothing due on those that were cancelled."""
+
+    def mark(shown: ShownInvoice) -> ShownInvoice:
+        if shown.invoice.is_cancellation or invoices.find_cancellation(shown.invoice) is None:
+            return shown
+        return replace(shown, payment_status=PaymentStatus.CANCELLED, amount_due=ZERO, amount_overdue=ZERO)
+
+    return [marked for _, marked in parallel.read_each(mark, found)]
+
+
+def show(invoice: Invoice, timezone: tzinfo) -> ShownInvoice:
+    """Return an invoice or a credit note as it stands today."""
+    [shown] = mark_cancelled([Reader(timezone).read_dues(invoice, order_rows.find(invoice.order_id))])
+    return shown
