@@ -57,7 +57,7 @@ export function Retired() {
           place: "action",
           cell: ({ id, label }) => {
             const address = `${href("products", id, "buyers")}?archived=${encodeURIComponent(label ?? id)}`;
-            return h("a", { class: "button bare", href: address }, texts("buyers")("buyers"));
+            return h(Action, { run: () => location.assign(address), class: "bare" }, texts("buyers")("buyers"));
           },
         },
         {
