@@ -11,6 +11,9 @@ WATCH_BROADCASTS = """
 const post = BroadcastChannel.prototype.postMessage;
 window.broadcasts = [];
 BroadcastChannel.prototype.postMessage = function (message) { broadcasts.push(message); post.call(this, message) };
+window.display = new BroadcastChannel("/display");
+display.onmessage = ({ data }) => data === "till opened" && display.postMessage("display opened");
+display.postMessage("display opened");
 """
 READ_DEVICE = """
 const result = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) });
@@ -95,7 +98,7 @@ def test_a_twin_is_offered_at_the_till_and_their_note_stays_off_the_device(page,
     page.click("Park")
     page.see_no(marker)
     kept += page.driver.execute_async_script(READ_DEVICE)
-    assert (word in kept, marker in kept) == (True, False)
+    assert (word in kept, '"bill"' in kept, marker in kept) == (True, True, False)
 
 
 def test_a_delivery_takes_a_scan_in_any_field_and_keeps_what_was_typed(page, site):

@@ -27,6 +27,7 @@ MOVES_NOTHING = {
     "sign_out",
     "set_address",
     "remove_address",
+    "delete_user_note",
     "mail_receipt",
     "cancel_invoice",
     "issue_collective_invoice",
@@ -607,7 +608,6 @@ class Clerk:
             self.alone("change_user", more, user_id=user_id)
         assert self.alone("set_user_note", {"note": "Pays no tax", "tax_exemption": "Yes"}, user_id=user_id) is None
         assert self.alone("set_user_note", {"note": "Pays no tax"}, user_id=user_id)
-        self.send(self.request("delete_user_note", user_id=user_id))
         for more in ({"tax_exemption": "Yes"}, {"store_credit": "50.00"}, {}):
             self.alone("batch_customers", {"lines": [person | more]})
             self.alone("batch_customers", {"lines": [{"user_id": user_id} | more]})

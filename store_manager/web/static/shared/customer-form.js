@@ -88,7 +88,7 @@ export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }
   });
   return h(
     Dialog,
-    { title: t(user ? "edit" : "add"), onClose },
+    { title: t(user ? "edit" : "add"), class: twins.question ? "covered" : "", onClose },
     h(
       Form,
       { form, submit: texts("ui")("save"), onSubmit, onCancel: onClose },

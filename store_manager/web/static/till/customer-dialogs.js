@@ -65,9 +65,9 @@ const field = (label, attributes, onValue) =>
     h("input", { ...attributes, onInput: (event) => onValue(event.currentTarget.value) }),
   );
 
-/** @param {Cart} cart */
-const noteField = (cart) =>
-  field(t("note"), { defaultValue: cart.basket.note, maxLength: 500 }, (text) =>
+/** @param {Cart} cart @param {string} label */
+const noteField = (cart, label) =>
+  field(label, { defaultValue: cart.basket.note, maxLength: 500 }, (text) =>
     cart.set({ ...cart.basket, note: text.trim() }),
   );
 
@@ -96,7 +96,7 @@ export function CustomerDialog({ till, cart = till.cart, onClose }) {
         cart.total !== before && h(Notice, null, texts("rewards")("total_went", totals)),
         customer && !cart.isReturn && h(OpenOrderLinks, { till, userId: customer.user_id }),
         customer && !cart.isReturn && h(AccountLine, { till, userId: customer.user_id, onServed: onClose }),
-        !cart.isReturn && noteField(cart),
+        !cart.isReturn && noteField(cart, t("sale_note")),
         h("div", { class: "buttons" }, h(Action, { key: choice.text, run: finish }, t("done"))),
       ),
     )
@@ -205,7 +205,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
           ),
           field(orders("pickup_time"), { type: "time", defaultValue: pickup.time }, (time) => changePickup({ time })),
         ),
-        noteField(cart),
+        noteField(cart, t("note")),
         till.may("pay_order") &&
           (till.isOnline || typedDeposit ? depositField : h("p", { class: "soft small" }, t("no_deposit_offline"))),
         isChain() && h("p", null, h("strong", null, t("pickup_location", { location: locationName(location) }))),
