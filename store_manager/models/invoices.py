@@ -161,14 +161,9 @@ class InvoicedSale:
         return slot_of(self.entry, self.revision)
 
     @property
-    def net(self) -> Decimal:
-        """The amount without taxes."""
-        return sum((line.net for line in self.lines), ZERO)
-
-    @property
     def total(self) -> Decimal:
         """The amount with taxes."""
-        return self.net + sum(amount for line in self.lines for amount in (line.taxes or {}).values())
+        return sum((line.net + sum((line.taxes or {}).values()) for line in self.lines), ZERO)
 
 
 class InvoiceTax(UserType):

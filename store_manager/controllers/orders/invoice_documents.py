@@ -87,7 +87,10 @@ def _list_rows(invoice: Invoice) -> list[InvoiceLine | InvoicedSale]:
     """Return the lines of a page. On a collective invoice, each sale is the heading of its lines."""
     if not invoice.is_collective:
         return list(invoice.lines)
-    return [row for sale in invoice.sales for row in (sale, *sale.lines)]
+    rows: list[InvoiceLine | InvoicedSale] = []
+    for sale in invoice.sales:
+        rows += [sale, *sale.lines]
+    return rows
 
 
 def _render_former_page(invoice: Invoice, language: str, paper: str | None, contents: dict[str, Any]) -> str:
