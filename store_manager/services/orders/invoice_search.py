@@ -132,16 +132,16 @@ def _list_candidates(filters: Filters, cursor: str | None) -> Iterator[Invoice]:
     """Return the invoices that follow the cursor. Where an order or a number leads to them, only those are read."""
     name, _, sequence = (paging.decode_cursor(cursor, _CURSOR) or "~/0").partition("/")
     before = (name, int(sequence))
-    listed: Iterable[Invoice | None]
+    listed: Iterable[Invoice]
     if filters.order_id:
         listed = sorted(invoices.list_of_order(filters.order_id), key=_position_of, reverse=True)
     elif filters.corrects is not None:
         listed = sorted(_list_related(filters.corrects), key=_position_of, reverse=True)
     elif number := _read_number(filters.search or ""):
-        listed = [invoice_rows.find(*number)]
+        listed = filter(None, [invoice_rows.find(*number)])
     else:
         listed = _walk(before, filters.month or "")
-    return (one for one in listed if one and _position_of(one) < before)
+    return (one for one in listed if _position_of(one) < before)
 
 
 def _list_related(typed_number: str) -> list[Invoice]:

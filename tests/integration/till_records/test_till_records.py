@@ -133,7 +133,7 @@ def use_account(till):
     TillClient(till.app).call("PUT", path, limit=500)
     till.take_back(till.sell_units(3, {"method": "STORE_ACCOUNT"}, user_id=user_id))
     till.post(f"{path}/payments", {"amount": "5.00", "method": "CASH", "till": till.till})
-    till.request("PUT", path, {"limit": 300, "due_days": 10})
+    till.request("PUT", path, {"limit": 300, "due_days": 10, "due_from_month_end": True})
     till.post(f"{path}/write-offs", {"amount": "1.00"})
     # A cheque clears the debt and recovers the write-off. It bounces once the limit is below the debt.
     unpaid = str(Decimal(till.get(path)["debt"]) + 1)
@@ -387,7 +387,7 @@ def test_a_customer_has_the_same_points_as_before_the_loss(story):
 
 def test_an_account_has_the_same_debt_and_terms_as_before_the_loss(story):
     found = story.side.get(f"/users/{story.statement['user_id']}/account/statement")
-    assert pick(found, "debt limit due_days") == [story.statement["debt"], "2.00", 10]
+    assert pick(found, "debt limit due_days due_from_month_end") == [story.statement["debt"], "2.00", 10, True]
     assert [pick(one, "kind debt method") for one in found["lines"]] == [
         pick(one, "kind debt method") for one in story.statement["lines"]
     ]
