@@ -84,13 +84,16 @@ const TONES = { PAID: "good", UNPAID: "warn", OVERDUE: "bad" };
 export const paymentMark = ({ payment_status: status }, amount) =>
   status && h("span", { class: `mark ${TONES[status] ?? ""}` }, t(`status_${status}`), amount && ` ${amount}`);
 
-/** Say how many sales a collective invoice has. @param {Invoice} invoice */
-export const coverageOf = (invoice) => invoice.is_collective && t("covers", { count: invoice.sales.length });
+/** @param {Invoice} invoice */
+const hasSeveralSales = (invoice) => invoice.is_collective && invoice.sales.length > 1;
+
+/** Say how many sales an invoice has, if it has several. @param {Invoice} invoice */
+export const coverageOf = (invoice) => hasSeveralSales(invoice) && t("covers", { count: invoice.sales.length });
 
 /** Ask, and then cancel an invoice or a credit note. @param {Invoice} invoice */
 export async function cancelInvoice(invoice) {
   const title = t("cancel_question", { title: titleOf(invoice) });
-  const warning = invoice.is_collective && t("cancel_collective", { count: invoice.sales.length });
+  const warning = hasSeveralSales(invoice) && t("cancel_collective", { count: invoice.sales.length });
   const text = [warning, t("cancel_text")].filter(Boolean).join(" ");
   if (await confirm({ title, text, action: t("issue_cancellation"), isDanger: true })) {
     await call("POST", "/invoices/{number}/cancellation", { path: { number: invoice.number } }).catch((error) => {
