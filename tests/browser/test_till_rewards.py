@@ -19,7 +19,6 @@ from tests.support.browser.till_driver import (
     pay,
     scan,
     total_is,
-    wait_until_installed,
 )
 from tests.support.shop.tills import configured_shop
 
@@ -304,7 +303,7 @@ def test_an_owner_makes_a_kit_which_the_till_sells_offline_and_takes_back(page, 
 
     open_counter(page)
     page.see("Kits")
-    wait_until_installed(page)
+    page.driver.execute_async_script("import('/static/till/later-parts.js').then(() => arguments[0]())")
     site.line.is_cut = True
     for serial in ("SN-A", "SN-B"):
         scan(page, kit["barcode"])
