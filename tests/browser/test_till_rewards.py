@@ -303,7 +303,6 @@ def test_an_owner_makes_a_kit_which_the_till_sells_offline_and_takes_back(page, 
 
     open_counter(page)
     page.see("Kits")
-    page.driver.execute_async_script("import('/static/till/later-parts.js').then(() => arguments[0]())")
     site.line.is_cut = True
     for serial in ("SN-A", "SN-B"):
         scan(page, kit["barcode"])

@@ -5,12 +5,18 @@ from selenium.webdriver import Keys
 from tests.support.browser.browsers import IS_INSTALLED
 from tests.support.waiting import until
 
+LOAD_LATER_PARTS = """
+const start = document.querySelector("script[src$='till/counter.js']").src;
+import(new URL("later-parts.js", start)).finally(() => arguments[0]());
+"""
+
 
 def open_counter(page, route="", **options):
-    """Open the till, and wait until it has the whole catalogue."""
+    """Open the till, and wait until it has the whole catalogue and all its views."""
     page.open(f"/counter{route}", **options)
     page.wait(lambda: page.driver.find_elements("css selector", ".picks ul, .picks .empty"), "the catalogue")
     page.wait(lambda: not page.driver.find_elements("css selector", ".picks > .small"), "the whole catalogue")
+    page.driver.execute_async_script(LOAD_LATER_PARTS)
 
 
 def wait_until_installed(page):

@@ -12,11 +12,14 @@ import { h } from "../ui/preact.js";
 let parts;
 
 export async function loadLaterParts() {
-  parts ??= await import("./later-parts.js").catch((error) => {
-    console.error(error);
-    throw new Unanswered();
-  });
+  parts ??= await import("./later-parts.js");
   return parts;
+}
+
+/** @param {unknown} error @returns {never} */
+function reportFailure(error) {
+  console.error(error);
+  throw new Unanswered();
 }
 
 /**
@@ -27,7 +30,7 @@ export async function loadLaterParts() {
 export function later(name) {
   /** @param {any} props */
   function Later(props) {
-    const load = useLoad(loadLaterParts, []);
+    const load = useLoad(() => loadLaterParts().catch(reportFailure), []);
     // A browser remembers a failed import until the page is loaded again.
     const reload = async () => location.reload();
     return loaded({ ...load, data: parts, reload }, (all) => h(/** @type {any} */ (all[name]), props));
