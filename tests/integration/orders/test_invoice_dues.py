@@ -5,6 +5,7 @@ from datetime import date, datetime, timedelta
 import pytest
 
 from store_manager import clocks
+from store_manager.services.orders import uninvoiced_customers
 from store_manager.services.requests import paging
 from tests.support.shop.invoices import BUYER, invoicing_shop
 from tests.support.shop.tills import pick
@@ -130,16 +131,21 @@ def test_days_from_the_end_of_the_month_wait_for_the_upgrade(trader, during_upgr
     assert refusal["code"] == "UPGRADE_UNFINISHED"
 
 
-def test_a_customer_waits_until_each_sale_of_the_month_has_an_invoice(trader, today):
+def test_a_customer_waits_until_each_sale_of_the_month_has_an_invoice(trader, today, monkeypatch):
+    monkeypatch.setattr(uninvoiced_customers, "MAX_ACCOUNTS", 2)
+
     def waiting(query=""):
-        customers = trader.get(f"/users/reports/uninvoiced-sales{query}")["customers"]
+        pages = [trader.get(f"/users/reports/uninvoiced-sales?{query}")]
+        while cursor := pages[-1]["next"]:
+            pages.append(trader.get(f"/users/reports/uninvoiced-sales?{query}&cursor={cursor}"))
+        customers = [one for page in pages for one in page["customers"]]
         return [pick(one, "sales total") for one in customers if one["user_id"] == trader.user_id]
 
     sales = [trader.buy(1), trader.buy(2), trader.buy(3)]
     trader.pay(69)
     issue(trader, sales[1])
     assert waiting() == [[2, "46.00"]]
-    assert waiting(f"?from={today + timedelta(days=2)}") == []
+    assert waiting(f"from={today + timedelta(days=2)}") == []
     trader.request("GET", f"/users/reports/uninvoiced-sales?from={today - timedelta(days=400)}", status=400)
     number = issue(trader, sales[0], sales[2])
     assert waiting() == []

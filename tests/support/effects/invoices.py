@@ -3,6 +3,7 @@
 from unittest.mock import patch
 
 from store_manager.controllers.mail import documents
+from store_manager.services.orders import uninvoiced_customers
 from store_manager.services.shop import shop as shop_settings
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.locations import in_chain
@@ -94,6 +95,7 @@ def list_uninvoiced_sales(shop):
 
 @case("report_uninvoiced_sales")
 def report_uninvoiced_sales(shop):
+    shop.enter_context(patch.object(uninvoiced_customers, "MAX_ACCOUNTS", 10_000))  # other cases leave accounts
     account, _ = sales_on_account(shop)
     vary = {"?from": day(2), "?cursor": shop.send("GET", account)["card_id"]}
     return Call("/users/reports/uninvoiced-sales", vary=vary, only=("customers",))
