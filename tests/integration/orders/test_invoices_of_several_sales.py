@@ -295,8 +295,10 @@ def test_no_credit_note_of_a_later_sale_slips_in_before_the_cancellation(api, it
 
 
 def test_an_interrupted_invoice_is_finished_in_its_series(api, sell, travel):
+    with travel.to(day_of(2045, 1, 29)):
+        fresh = sell()
     with travel.to(day_of(2045, 1, 30)):
-        fresh, of_january = sell(), sell()
+        of_january = sell()
     with travel.to(day_of(2045, 1, 31)):
         of_february = sell()
         with crash_in(invoice_rows, "insert"):
