@@ -19,7 +19,7 @@ const OPTIONAL = new Set([
   ...["moveBefore", "grow"], // Preact tests for the first; the second is WebAssembly's, which it has
   ...["@page", "size"], // the print dialog asks for the paper instead
   ...["cursor", "forced-color-adjust", "overflow-anchor", "overflow: clip", "overscroll-behavior"], // only looks
-  ...["scrollbar-color", "scrollbar-width", "text-wrap"],
+  ...["scrollbar-color", "scrollbar-width", "text-wrap", "break-after: avoid"],
 ]);
 
 /** By MDN's name in `javascript.regular_expressions`. */

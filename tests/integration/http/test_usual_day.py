@@ -211,6 +211,9 @@ def test_a_customer_earns_points_and_pays_off_an_account(api, mug, jane):
     api.sell(one(mug, quantity=3), payments=[{"method": "STORE_ACCOUNT"}], user_id=jane["user_id"])
     assert api.get(f"{user}/points")["points"] == 30, "taxes earn no points"
     assert read(api, f"{user}/points/history", "changes", "points") == [(30,)]
+    assert read(api, "/users/reports/uninvoiced-sales", "customers", "user_id") == [(jane["user_id"],)]
+    order_ids = [sale["order_id"] for sale in api.get(f"{account}/uninvoiced-sales")["sales"]]
+    assert api.call("POST", f"{account}/invoices", order_ids=order_ids, buyer=BUYER)["on_account"] == "36.00"
 
     paid = api.post(f"{account}/payments", {"amount": "20.00", "method": "CHEQUE"})
     payment = f"{account}/payments/{paid['payment_id']}"
