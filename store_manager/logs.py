@@ -104,9 +104,12 @@ def _console_renderer() -> Any:
 
 
 def _is_not_needless_advice(record: logging.LogRecord) -> bool:
-    """Leave out the nodes' advice against wide batches, which are by design, and for a repair, which follows anyway."""
+    """Leave out the nodes' advice against wide batches, which are by design, and for a repair, which follows anyway.
+
+    Also leave out that a type has a field of a later release: the driver writes null, and would log the whole value.
+    """
     meant = r"Server warning: (Unlogged batch covering|Batch for \[\w+\.location_sums\]|When increasing replication)"
-    return not re.match(meant, record.getMessage())
+    return not re.match(rf"{meant}|field \w+ is part of the UDT ", record.getMessage())
 
 
 def _is_not_repeated_failure(reasons: dict[str, str], record: logging.LogRecord) -> bool:

@@ -46,6 +46,7 @@ class Query(Statement, Generic[RowT]):
         statement.table = model.table_name()
         text, context = " ".join(str(statement).split()), statement.get_context()
         super().__init__(_QUOTED.sub(lambda found: protect_name(found[1]), _MARKER.sub("?", text)))
+        self.model = model
         # A counter is saved as a difference, so its row has to remember the value that was read.
         self.make: Callable[[dict[str, Any]], RowT] = (
             model._construct_instance if model._has_counter else model.from_row

@@ -26,7 +26,7 @@ from cassandra.cqlengine.usertype import UserType
 from cassandra.encoder import Encoder
 from cassandra.query import UNSET_VALUE, BatchStatement, BatchType, SimpleStatement, bind_params
 
-from store_manager.database import context, levels, serial_reads, tracing
+from store_manager.database import context, levels, serial_reads, tracing, type_fields
 from store_manager.database.context import Resends
 from store_manager.database.failures import (
     DRIVER_ERRORS,
@@ -40,7 +40,7 @@ from store_manager.database.policies import MAX_EXTRA_NODES, MAX_RETRIES
 from store_manager.database.replicas import CircuitBreaker
 from store_manager.database.statements import Kind, Rows, is_repeatable, kind_of
 from store_manager.database.stats import StatementResult
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -149,10 +149,16 @@ class PreparingSession:
         return levels.serial_reads_see(self._profiles[Kind.WRITE].consistency_level, self._serial_level)
 
     def prepare_all(self, statements: Iterable[Statement]) -> None:
-        """Prepare these statements, so that no request has to wait for that. Raises as `execute`."""
+        """Prepare these statements, so that no request has to wait for that.
+
+        Raises as `execute`, and SchemaBehind if a user type lacks a field.
+        """
         for statement in statements:
             if statement.cql not in self._prepared:
-                self._prepare(statement.cql)
+                missing = type_fields.list_missing(statement.model, self._prepare(statement.cql))
+                if missing:
+                    del self._prepared[statement.cql]
+                    raise SchemaBehind(f"The keyspace lacks the field {missing[0]}: run `store-manager schema sync`")
 
     def execute(
         self,

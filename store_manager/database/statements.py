@@ -45,6 +45,9 @@ def is_repeatable(cql: str) -> bool:
 class Statement:
     """One CQL statement: `?` stands for each value, in the order of the text, `{keyspace}` for the store's keyspace."""
 
+    model: Any = None
+    """The Model of its table, if it was compiled from one."""
+
     def __init__(self, cql: str) -> None:
         self.cql = cql
         self.kind = kind_of(cql)

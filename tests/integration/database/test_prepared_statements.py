@@ -13,6 +13,7 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra import ConsistencyLevel
 from cassandra.cqlengine import columns
+from cassandra.cqlengine.usertype import UserType
 from cassandra.query import BatchStatement
 
 import store_manager.app  # noqa: F401 - loads every statement
@@ -202,6 +203,37 @@ def test_a_declared_statement_names_only_what_the_tables_have(database: Database
     missing = Statement("SELECT a FROM {keyspace}.no_such_table WHERE id = ?")
     with pytest.raises(SchemaBehind):
         database.session.prepare_all([missing])
+
+
+class Label(UserType):
+    text = columns.Text()
+    colour = columns.Text()
+
+
+class Crate(StoreModel):
+    __table_name__ = "crates"
+
+    crate_id = columns.UUID(partition_key=True)
+    labels = columns.List(columns.UserDefinedType(Label))
+
+
+def test_no_statement_is_kept_that_would_drop_a_field_which_its_type_still_lacks(database: Database) -> None:
+    write = prepare(Crate.objects.filter(crate_id=param()).update(labels=param()), at_start=False)
+    read = prepare(Crate.objects.filter(crate_id=param()), at_start=False)
+    crate_id, label = uuid4(), f"{database.keyspace}.label"
+    database.raw.execute(f"CREATE TYPE {label} (text text)")
+    make_table(database, Crate)
+    try:
+        for statement in (write, read):
+            with pytest.raises(SchemaBehind, match=r"label\.colour"):
+                database.session.prepare_all([statement])
+        database.raw.execute(f"ALTER TYPE {label} ADD colour text")
+        database.session.prepare_all([write, read])
+        write.run(crate_id=crate_id, labels=[Label(text="Tea", colour="green")])
+        assert read.all(crate_id=crate_id)[0].labels[0].colour == "green"
+    finally:
+        drop_tables(database, Crate)
+        database.raw.execute(f"DROP TYPE {label}")
 
 
 def test_each_statement_is_prepared_once_for_any_values(database: Database, recorder: Recorder) -> None:

@@ -59,6 +59,11 @@ def test_a_node_s_warnings_are_logged_except_its_advice_on_batches_that_are_mean
     assert [event["event"] for event in events] == [f"Server warning: {text}" for text in shown]
 
 
+def test_a_value_is_not_logged_because_its_type_has_a_field_of_a_later_release() -> None:
+    text = "field sale is part of the UDT invoice_line but is not present in the value {}"
+    assert events_of(f"logging.getLogger('cassandra.cqltypes').warning({text!r})") == []
+
+
 def test_a_node_that_stays_down_is_logged_once_for_each_reason():
     failures = [("a:1", 1.7, "refused"), ("a:1", 2.0, "refused"), ("b:1", 2.0, "refused"), ("a:1", 1.9, "timed out")]
     text = "Error attempting to reconnect to %s, scheduling retry in %s seconds: %s"
