@@ -42,8 +42,8 @@ function WaitingOutside() {
     : null;
 }
 
-/** Let the page open without the server. Browsers allow that only over HTTPS and on this machine. */
-async function install() {
+/** Offer a reload once the worker of another release takes over, which may happen during the start. */
+function watchForUpdates() {
   const workers = navigator.serviceWorker;
   let isCached = Boolean(workers.controller);
   workers.addEventListener("controllerchange", () => {
@@ -51,8 +51,12 @@ async function install() {
     isCached = true;
     till.changed();
   });
+}
+
+/** Let the page open without the server. Browsers allow that only over HTTPS and on this machine. */
+async function install() {
   const register = () =>
-    workers
+    navigator.serviceWorker
       .register(`${ROOT}/counter-worker.js`, { scope: `${ROOT}/counter` })
       .then((registration) => registration.update())
       .catch(() => {}); // the server is away, and the next check tries again
@@ -70,6 +74,9 @@ const painted = () =>
     setTimeout(resolve, 1000);
   });
 
+if (navigator.serviceWorker) {
+  watchForUpdates();
+}
 guardDoubleTaps();
 guardScans(till.keys, (text) => till.say(t("scan_missed", { text }), "bad"));
 document.addEventListener("click", ({ target }) => {
