@@ -1,8 +1,12 @@
 """Invoices and quotes at the till and in the back office, with a real mail server."""
 
+from unittest import mock
+
 from selenium.webdriver.common.by import By
 
 from store_manager.services.mail.sending import Sender
+from store_manager.services.orders import invoice_search
+from store_manager.services.requests import paging
 from store_manager.services.samples import pictures
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan
@@ -26,6 +30,11 @@ def search_the_invoices(page, number, order):
     page.see(f"Facture {number}")
     page.fill("Numéro ou client", f"GARAGE {order['number']}")
     page.see("Facture d\u2019avoir")
+    with mock.patch.object(paging, "MAX_EXAMINED", 1), mock.patch.object(invoice_search, "_MAX_PORTION", 1):
+        page.fill("Numéro ou client", "personne")
+        page.see("Aucune des dernières factures")
+        page.click("Chercher dans les plus anciennes")
+        page.see_no("Aucune des dernières factures")
 
 
 def invoice_a_month_on_account(page, site):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from dataclasses import dataclass
-from itertools import chain
+from itertools import chain, islice
 from typing import TYPE_CHECKING, Generic, TypeVar
 
 from store_manager.dao import scans as scanned_rows
@@ -27,6 +27,9 @@ MAX_TWINS = 5
 
 MAX_SEARCHED = 50
 """Up to how many contacts are looked up in the search index. For more, it is quicker to read all customers once."""
+
+MAX_CANDIDATES = 500
+"""How many customers are read for one name or number. Thousands may have words that begin alike."""
 
 _USERS_PER_PAGE = 50
 _WORD = re.compile(r"[^\W_]+")
@@ -97,7 +100,8 @@ def find(name: str | None, phone: str | None) -> list[Twin[User]]:
 
 def read_directory(contacts: Collection[Contact]) -> Directory[User]:
     """Return a directory of the customers who may be twins of these contacts."""
-    candidates = chain.from_iterable(map(_search_twins, contacts)) if len(contacts) <= MAX_SEARCHED else _scan()
+    distinct = dict.fromkeys(contacts)
+    candidates = chain.from_iterable(map(_search_twins, distinct)) if len(distinct) <= MAX_SEARCHED else _scan()
     wanted_keys = {key for contact in contacts for key in _keys_of(contact)}
     directory: Directory[User] = Directory()
     added: set[UUID] = set()
@@ -125,12 +129,14 @@ def _search_twins(contact: Contact) -> Iterator[User]:
 
 
 def _search(text: str, is_twin: Callable[[Contact], bool]) -> Iterator[User]:
-    def keep(user: User) -> bool:
-        return user.state == ResourceState.ACTIVE and is_twin(_contact_of(user))
+    candidates = islice(_walk_matches(text), MAX_CANDIDATES)
+    return (user for user in candidates if user.state == ResourceState.ACTIVE and is_twin(_contact_of(user)))
 
+
+def _walk_matches(text: str) -> Iterator[User]:
     cursor = None
     while True:
-        page = SEARCH.find_page(text, cursor=cursor, limit=_USERS_PER_PAGE, keep=keep)
+        page = SEARCH.find_page(text, cursor=cursor, limit=_USERS_PER_PAGE)
         yield from page.items
         cursor = page.next
         if cursor is None:

@@ -257,7 +257,10 @@ def find_uninvoiced(
     """Return a page of the sales on an account that have no invoice and were not refunded whole, newest first."""
     before = paging.decode_cursor(cursor)
     charges = accounts.list_items_by_order(CustomerAccount.id_for(user_id))
-    positions = {order_id: _position_of(items[0]) for order_id, items in charges.items()}
+    # A deposit is charged before the month of its sale.
+    year_before = f"{int(month[:4]) - 1:04}{month[4:]}" if month else ""
+    recent = {order_id: items for order_id, items in charges.items() if str(items[-1].source.at) >= year_before}
+    positions = {order_id: _position_of(items[0]) for order_id, items in recent.items()}
     left = [order_id for order_id, position in positions.items() if before is None or position < before]
     left.sort(key=positions.__getitem__, reverse=True)
     examined, found = left[:MAX_EXAMINED], list[UninvoicedSale]()

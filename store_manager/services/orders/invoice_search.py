@@ -1,7 +1,7 @@
 """The list of invoices and credit notes, and its filters.
 
 No index knows what is paid, because every payment would change it. So a filter reads the series from the newest on,
-and a page on which few match is short and has a `next`.
+and a page on which few match is short, or empty, and has a `next`.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ def find_page(filters: Filters, timezone: tzinfo, *, limit: int, cursor: str | N
             return paging.Page(found[:limit], _cursor_after(found[limit - 1].invoice))
         examined += len(portion)
         is_late = context.require_time() < allowed_s / 4
-        if is_late or (found and examined >= paging.MAX_EXAMINED):
+        if is_late or examined >= paging.MAX_EXAMINED:
             return paging.Page(found, _cursor_after(portion[-1]))
     return paging.Page(found, None)
 

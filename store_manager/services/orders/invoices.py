@@ -128,6 +128,9 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
     """
     upgrades.TO_1_3.require_finished("The cancellation of an invoice")
     wrong = get(number)
+    if wrong.is_collective and not locations.is_allowed(wrong.location):
+        for location in _read_order_locations(wrong):
+            locations.require_allowed(wrong.location, location)
     if wrong.is_cancellation:
         raise Conflict(f"{wrong.number} is itself a cancellation. Issue the document again instead.")
     if done := find_cancellation(wrong, serial=True):
@@ -463,8 +466,14 @@ def get(number: str) -> Invoice:
     if invoice is None:
         raise NotFound("There is no invoice or credit note with this number.")
     if not locations.is_allowed(invoice.location):  # numbers run on, so anybody could guess them
-        locations.require_allowed(lifecycle.get(invoice.order_id).location)
+        locations.require_allowed(*_read_order_locations(invoice))
     return invoice
+
+
+def _read_order_locations(invoice: Invoice) -> list[str]:
+    """Return where the orders of an invoice were placed. They may have been paid elsewhere."""
+    orders = parallel.read_each(lambda sale: lifecycle.get(sale.order_id), invoice.sales)
+    return sorted({order.location for _, order in orders})
 
 
 def list_marks(order_id: UUID, *, serial: bool = False) -> list[Mark]:

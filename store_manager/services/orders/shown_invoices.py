@@ -13,6 +13,7 @@ and a later sale B of 20, each with its own invoice:
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
-    from store_manager.models.invoices import Invoice
+    from store_manager.models.invoices import Invoice, InvoicedSale
     from store_manager.models.orders import Order
     from store_manager.services.money import open_items
 
@@ -79,7 +80,7 @@ class Reader:
         return ShownInvoice(invoice, order.head.user_id, status, due, overdue)
 
     def _list_charges(self, invoice: Invoice, order: Order) -> list[open_items.Item]:
-        card_id = next((entry.card_id for entry in order.entries if entry.card_kind == ACCOUNT), None)
+        card_id = _find_account([order]) or _find_account(_read_orders(invoice.sales[1:]))
         if card_id is None:
             return []
         if card_id not in self._charges_by_account:
@@ -87,20 +88,27 @@ class Reader:
         return [charge for sale in invoice.sales for charge in self._charges_by_account[card_id].get(sale.order_id, ())]
 
 
-def _read_other_orders(invoice: Invoice) -> list[Order]:
-    return list(order_rows.find_many(sale.order_id for sale in invoice.sales[1:]).values())
+def _find_account(orders: Sequence[Order]) -> UUID | None:
+    return next((entry.card_id for order in orders for entry in order.entries if entry.card_kind == ACCOUNT), None)
+
+
+def _read_orders(sales: Sequence[InvoicedSale]) -> list[Order]:
+    return list(order_rows.find_many(sale.order_id for sale in sales).values()) if sales else []
 
 
 def _sum_uncharged(invoice: Invoice, first: Order, charges: Sequence[open_items.Item]) -> Decimal:
     """Return what offline tills have sold past the account's limit. A manager's review charges it."""
-    lacks_charges = sum(charge.charged for charge in charges) < invoice.on_account
-    orders = [first, *_read_other_orders(invoice)] if lacks_charges else [first]
-    return sum(map(money_taken.sum_meant_for_account, orders), ZERO)
+    charged: defaultdict[UUID, Decimal] = defaultdict(lambda: ZERO)
+    for charge in charges:
+        charged[charge.source.order_id] += charge.charged
+    doubtful = [sale for sale in invoice.sales[1:] if invoice.difference or charged[sale.order_id] < sale.total]
+    return sum(map(money_taken.sum_meant_for_account, [first, *_read_orders(doubtful)]), ZERO)
 
 
 def _is_refunded(invoice: Invoice, first: Order) -> bool:
     """Tell whether all sales of an invoice were refunded whole."""
-    return money_taken.is_refunded_whole(first) and all(map(money_taken.is_refunded_whole, _read_other_orders(invoice)))
+    is_whole = money_taken.is_refunded_whole
+    return is_whole(first) and all(map(is_whole, _read_orders(invoice.sales[1:])))
 
 
 def mark_cancelled(found: Sequence[ShownInvoice]) -> list[ShownInvoice]:

@@ -37,7 +37,10 @@ def standing(trader, number):
 
 
 def listed(trader, query):
-    return [one["number"] for one in trader.get(f"/invoices?{query}")["invoices"]]
+    pages = [trader.get(f"/invoices?{query}")]
+    while cursor := pages[-1]["next"]:
+        pages.append(trader.get(f"/invoices?{query}&cursor={cursor}"))
+    return [one["number"] for page in pages for one in page["invoices"]]
 
 
 def test_what_is_due_follows_the_account_through_payments_refunds_and_write_offs(trader, travel):
@@ -92,6 +95,22 @@ def test_an_offline_sale_past_the_limit_is_due_whole_before_and_after_its_review
     assert standing(trader, number)[1] == trader.debt() == "103.50"
 
 
+@pytest.mark.parametrize("is_offline_first", [True, False])
+def test_an_unreviewed_offline_sale_is_due_beside_the_other_sales_of_its_invoice(trader, travel, is_offline_first):
+    earlier = clocks.now()
+    travel.by(seconds=2)
+    charged = trader.buy(8)
+    trader.call("PUT", trader.path, limit=0)
+    travel.by(seconds=2)
+    offline = trader.buy(2, sold_at=f"{(earlier if is_offline_first else clocks.now()).isoformat()}Z")
+    trader.pay(80)
+    number = issue(trader, charged, offline)
+    assert trader.get(f"/invoices/{number}")["order_id"] == (offline if is_offline_first else charged)["order_id"]
+    assert standing(trader, number)[:2] == ["UNPAID", "35.00"]
+    trader.post(f"/orders/{offline['order_id']}/review", {})
+    assert standing(trader, number)[1] == trader.debt() == "35.00"
+
+
 def test_a_search_finds_the_name_the_number_and_each_sale_across_years(trader, travel, monkeypatch):
     sales = [trader.buy(), trader.buy(reference="WEB-77")]
     old = issue(trader, *sales, name="Crêperie de l'Île")
@@ -102,9 +121,8 @@ def test_a_search_finds_the_name_the_number_and_each_sale_across_years(trader, t
     trader.request("GET", "/invoices?search=--", status=400)
 
     monkeypatch.setattr(paging, "MAX_EXAMINED", 1)
-    short = trader.get("/invoices?search=crep&limit=1")
-    rest = listed(trader, f"search=crep&limit=1&cursor={short['next']}")
-    assert [short["invoices"][0]["number"], *rest] == [newer[0], old]
+    assert trader.get("/invoices?search=crep&limit=1")["invoices"] == [], "a page ends even without a match"
+    assert listed(trader, "search=crep&limit=1") == [newer[0], old]
     assert listed(trader, f"user_id={trader.user_id}&overdue=true&limit=1") == [old]
 
 

@@ -21,7 +21,7 @@ from store_manager.services.orders.invoice_contents import ChosenDetails
 from tests.support.crashes import crash_in
 from tests.support.servers.mail_servers import mail_server, with_settings
 from tests.support.shop.invoices import BUYER, ON_ACCOUNT, SELLER, invoice_together, invoicing_shop, open_account
-from tests.support.shop.locations import limit_caller
+from tests.support.shop.locations import add_till, limit_caller
 from tests.support.shop.sale_items import new_item, one, pick
 
 
@@ -219,6 +219,19 @@ def test_sales_of_two_locations_need_two_invoices_and_staff_see_only_their_own(a
     invoice_together(api, [main], 403)
 
 
+@pytest.mark.usefixtures("chain")
+def test_one_order_of_a_location_lets_its_staff_read_an_invoice_but_not_cancel_it(api, monkeypatch):
+    api.call("PATCH", "/shop", **SELLER)
+    item, user_id = new_item(on_hand=None, tracked=False), open_account(api)
+    main = api.sell(item, user_id=user_id, payments=ON_ACCOUNT)
+    north = api.place(item, user_id=user_id, location="north")
+    api.on(north, "payment", **ON_ACCOUNT[0], till=add_till("main"))
+    invoice = invoice_together(api, [main, north])
+    limit_caller(monkeypatch, "north")
+    assert api.get(f"/invoices/{invoice['number']}") == invoice
+    cancel(api, invoice, 403)
+
+
 def test_the_sales_without_an_invoice_come_in_pages(api, sell, user_id, travel, monkeypatch):
     sales = []
     for month in range(1, 6):
@@ -233,6 +246,7 @@ def test_the_sales_without_an_invoice_come_in_pages(api, sell, user_id, travel, 
         assert [len(page["sales"]) for page in pages] == sizes
         assert [sale["booked_on"][5:7] for page in pages for sale in page["sales"]] == ["05", "03", "02", "01"]
     assert ids_of(list_uninvoiced(api, user_id, "?month=2043-03")["sales"]) == ids_of(sales[2:3])
+    assert list_uninvoiced(api, user_id, "?month=2044-06")["next"] is None, "older years are not examined"
 
 
 def test_a_key_finds_its_invoice_even_after_the_cancellation_and_serves_no_other(api, sell):

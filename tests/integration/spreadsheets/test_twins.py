@@ -46,6 +46,15 @@ def test_a_search_finds_the_same_name_or_phone_and_no_similar_one(api):
     api.get("/users/twins", status=400)
 
 
+def test_a_search_reads_only_the_newest_of_many_customers_whose_names_begin_alike(api, monkeypatch):
+    for name in ("Qi", "Qiang", "Qin"):
+        api.post("/users", {"name": name})
+    monkeypatch.setattr(twins, "MAX_CANDIDATES", 1)
+    assert [twin.owner.name for twin in twins.find("qi", None)] == ["Qi"], "whole words come first"
+    api.post("/users", {"name": "Qi Wu"})
+    assert twins.find("qi", None) == []
+
+
 @pytest.mark.parametrize("max_searched", [50, 0], ids=["by the index", "by one scan"])
 def test_the_preview_names_the_twins_in_the_store_and_in_the_file(api, karim_id, monkeypatch, max_searched):
     monkeypatch.setattr(twins, "MAX_SEARCHED", max_searched)

@@ -59,16 +59,18 @@ export function useLoad(load, dependencies) {
  * @template Row
  * @param {(cursor: string | undefined) => Promise<{ rows: Row[], next?: string | null }>} loadPage
  * @param {unknown[]} dependencies
+ * @param {{ mayBeginEmpty?: boolean }} [options] Where skipping is costly, an empty first page waits for `loadMore`.
  * @returns {Pages<Row>}
  */
-export function usePages(loadPage, dependencies) {
+export function usePages(loadPage, dependencies, { mayBeginEmpty = false } = {}) {
   // A search that somebody has left does not read on through the empty pages.
   const listing = useMemo(() => ({ isLeft: false }), dependencies);
   useLayoutEffect(() => () => void Object.assign(listing, { isLeft: true }), [listing]);
   /** @param {Row[]} before @param {string} [cursor] @returns {Promise<{ rows: Row[], next?: string | null }>} */
   async function extend(before, cursor) {
     const { rows, next } = await loadPage(cursor);
-    return rows.length === 0 && next && !listing.isLeft ? extend(before, next) : { rows: [...before, ...rows], next };
+    const waits = listing.isLeft || (mayBeginEmpty && !cursor);
+    return rows.length === 0 && next && !waits ? extend(before, next) : { rows: [...before, ...rows], next };
   }
   const { data, run, ...state } = useLoad(() => extend([]), dependencies);
   const loadMore = () => run(() => extend(data?.rows ?? [], data?.next ?? undefined));

@@ -26,8 +26,8 @@ const t = texts("accounts");
 /** @type {("late_1_to_30" | "late_31_to_60" | "late_61_to_90" | "late_over_90")[]} */
 export const LATE = ["late_1_to_30", "late_31_to_60", "late_61_to_90", "late_over_90"];
 
-/** Read all pages of the report of debts. @param {string} on A day, or nothing for the present. */
-export async function readDebtPages(on) {
+/** @param {string} on A day, or nothing for the present. */
+async function readDebtPages(on) {
   /** @type {Schema<"Debts">[]} */
   const pages = [];
   do {
@@ -42,6 +42,16 @@ export async function readDebtPages(on) {
 }
 
 export const maySeeDebts = () => may("report_debts") && worksAt(ALL);
+
+/** Return the customers whose accounts are not settled, if the caller may see them. */
+export async function readDebtors() {
+  if (!maySeeDebts()) {
+    return [];
+  }
+  // Until an upgrade is finished, the report reads every card. A shop without debts is spared that.
+  const booked = await call("GET", "/users/reports/debts", { query: { journal_only: true }, timeoutMs: 60000 });
+  return Number(booked.journal_receivables) ? (await readDebtPages("")).flatMap((page) => page.customers) : [];
+}
 
 /** @param {Schema<"Debtor">} debtor */
 const lateOf = (debtor) => total(LATE, (age) => debtor[age]);

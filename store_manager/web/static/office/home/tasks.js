@@ -11,7 +11,7 @@ import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { LATE, maySeeDebts, readDebtPages } from "../customers/debts.js";
+import { LATE, readDebtors } from "../customers/debts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
 import { partiesOf } from "../purchases/list.js";
@@ -252,8 +252,7 @@ function dueMark(when, today) {
 
 /** Who owes most. @returns {Promise<Task | null>} */
 async function readDebts() {
-  const debtors = (maySeeDebts() ? await readDebtPages("") : [])
-    .flatMap((page) => page.customers)
+  const debtors = (await readDebtors())
     .filter(({ debt }) => Number(debt) > 0)
     .map((one) => ({ ...one, late: total(LATE, (age) => one[age]) }))
     .sort((one, other) => Number(other.debt) - Number(one.debt));

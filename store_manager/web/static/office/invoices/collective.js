@@ -18,6 +18,7 @@ import { linkButton } from "../consignments/parts.js";
 import { loadedRecord, RecordPage } from "../record.js";
 import { total } from "../reports/parts.js";
 import { invoicesOf } from "./list.js";
+import { keepAfterRefusal } from "./misfits.js";
 import { nameMonth } from "./months.js";
 import { saleColumns } from "./one.js";
 
@@ -43,20 +44,17 @@ async function readSales(user_id, month) {
   return sales.reverse();
 }
 
-/** An invoice has whole sales, so each earlier refund gets its credit note. Tell whether all did. @param {Sale[]} sales */
+/** An invoice has whole sales, so each earlier refund gets its credit note. Return the sales that lack one. @param {Sale[]} sales */
 async function issueCreditNotes(sales) {
-  let isComplete = true;
-  for (const { order_id, refund_entries } of sales) {
+  /** @type {Set<string>} */
+  const lacking = new Set();
+  for (const { order_id, order_number, refund_entries } of sales) {
     for (const entry of refund_entries) {
-      await call("POST", "/orders/{order_id}/invoices", { path: { order_id }, body: { entry } }).catch((error) => {
-        if (!(error instanceof Refused)) {
-          throw error;
-        }
-        isComplete = false;
-      });
+      const request = { path: { order_id }, body: { entry } };
+      await call("POST", "/orders/{order_id}/invoices", request).catch(() => lacking.add(order_number));
     }
   }
-  return isComplete;
+  return [...lacking];
 }
 
 /** @param {{ userId: string, month: string }} props */
@@ -102,21 +100,26 @@ function Choice({ customer, sales, month }) {
     if (!order_id || chosen.length === 1 || !hasText("invoices", name)) {
       return explainMissingDetails(error);
     }
-    select(new Set(idsOf(chosen).filter((id) => id !== order_id)));
-    throw new Mistake(`${t(name, { number: order_number })} ${t("left_out")}`);
+    const kept = keepAfterRefusal(idsOf(chosen), order_id, reason);
+    select(new Set(kept));
+    const outcome = t(kept.length < chosen.length - 1 ? "left_out_with_later" : "left_out");
+    throw new Mistake(`${t(name, { number: order_number })} ${outcome}`);
   }
 
   /** @param {Omit<Schema<"InvoiceNew">, "entry">} details */
   async function issue(details) {
     const request = { path: { user_id }, body: { ...details, order_ids: idsOf(chosen) } };
+    // A till may have refunded since the page opened. Once the invoice exists, the list no longer has its sales.
+    const present = new Map((await readSales(user_id, month)).map((sale) => [sale.order_id, sale]));
     const invoice = await callOnce("POST", "/users/{user_id}/account/invoices", request).catch(leaveOutRefused);
     const others = sales.length - chosen.length;
-    if (await issueCreditNotes(chosen)) {
+    const lacking = await issueCreditNotes(chosen.map((sale) => present.get(sale.order_id) ?? sale));
+    if (lacking.length === 0) {
       notify(
         [t("issued", { title: titleOf(invoice) }), others > 0 ? t("others_wait", { count: others }) : ""].join(" "),
       );
     } else {
-      notify(t("credit_notes_missing"), "bad");
+      notify(t("credit_notes_missing", { numbers: lacking.join(", ") }), "bad");
     }
     go("invoices", invoice.number);
   }

@@ -47,9 +47,11 @@ export function Invoices() {
       return { rows: invoices, next };
     },
     [JSON.stringify(filters)],
+    { mayBeginEmpty: state.isFiltered },
   );
   const dues = [["", t("all")], ...DUES.map((one) => [one, t(`status_${one.toUpperCase()}`)])];
   const isUnsearched = pages.hasMore && state.isFiltered;
+  const searchOlder = h("button", { type: "button", onClick: pages.loadMore }, t("search_older"));
   return [
     h(
       Heading,
@@ -69,6 +71,9 @@ export function Invoices() {
       keyOf: (invoice) => invoice.number,
       linkTo: (invoice) => href("invoices", invoice.number),
       summary: isUnsearched && t("older_may_match"),
+      noMatch: isUnsearched
+        ? { title: t("none_of_newest"), text: t("older_may_match"), action: searchOlder }
+        : undefined,
       empty: h(Empty, { title: isLimited() ? t("none_of_own_locations") : t("none"), text: t("none_text") }),
       columns: [
         { title: t("invoice"), cell: (invoice) => h("span", { class: "number" }, titleOf(invoice)), note: describe },
