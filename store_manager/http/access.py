@@ -22,7 +22,7 @@ from store_manager.models.access_keys import DEVICE, KEY, SESSION
 from store_manager.models.locations import ALL
 from store_manager.services.access import callers, web_shop_rights
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, is_web_shop, of_keys
-from store_manager.services.shop import locations
+from store_manager.services.shop import locations, promotions
 from store_manager.services.system import alarms, upgrades
 from store_manager.services.text import normalization
 
@@ -139,15 +139,18 @@ def require_exemption_allowed(customer: Mapping[str, object]) -> None:
 def require_group_allowed(customer: dict[str, Any], find_stored: Callable[[], User | None]) -> dict[str, Any]:
     """Return the values of a customer to store. Raise if they change the group, and the caller may not change prices.
 
-    Such a caller may repeat the stored group. It is left out then, so that it can't undo a manager's change meanwhile.
+    A limited caller also needs the locations of the promotions for the old and the new group.
+    Either caller may repeat the stored group. It is left out then, so that it can't undo a manager's change meanwhile.
     """
-    if "customer_group" not in customer or may(CHANGES_PRICES):
+    if "customer_group" not in customer or (may(CHANGES_PRICES) and locations.is_allowed(ALL)):
         return customer
     stored = find_stored()
     wanted, present = customer["customer_group"], stored.customer_group if stored else None
-    if normalization.normalize_category(wanted or "") != normalization.normalize_category(present or ""):
-        require_price_change("set, change or remove a `customer_group`")
-    return {name: value for name, value in customer.items() if name != "customer_group"}
+    if normalization.normalize_category(wanted or "") == normalization.normalize_category(present or ""):
+        return {name: value for name, value in customer.items() if name != "customer_group"}
+    require_price_change("set, change or remove a `customer_group`")
+    promotions.require_groups_allowed(wanted, present)
+    return customer
 
 
 def require_grantable(role: str, *, to_program: bool = False) -> None:

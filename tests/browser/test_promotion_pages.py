@@ -150,6 +150,15 @@ def test_an_owner_gives_trade_prices_and_a_quantity_discount_and_renames_the_gro
     sales = [sell(site, wine, count, user_id=ada["user_id"], apply_promotions=True) for count in (5, 6)]
     assert [sale["discount"] for sale in sales] == ["0.00", "6.00"]
 
+    path = f"/promotions/{sales[1]['promotions'][0]['promotion_id']}"
+    page.open(f"/office#{path}")
+    page.fill("Percent off", "15")
+    site.patch(path, {"customer_groups": ["Staff"]})  # a colleague's limit stays
+    page.click("Save")
+    page.row("Six bottles")
+    saved = site.get(path)
+    assert (saved["steps"][0]["percent"], saved["customer_groups"]) == (15, ["Staff"])
+
 
 def test_an_owner_offers_points_and_a_discount_and_sees_the_points_of_a_customer(page, site):
     page.open("/office#/promotions")

@@ -44,18 +44,29 @@ function price(basket, ...promotions) {
 const kitsOf = ({ kits }) => kits.map((one) => [one.promotion.name, one.count, one.price]);
 
 test("the largest kit takes its pieces first, and other offers get the rest", () => {
-  const priced = price(basketOf([TEA, 5], [MUG, 4]), TENTH, SMALL, HAMPER);
+  const priced = price(
+    basketOf([TEA, 5], [MUG, 4]),
+    TENTH,
+    { ...SMALL, price: "16.50" },
+    { ...HAMPER, price: "18.99" },
+  );
   assert.deepEqual(kitsOf(priced), [
-    ["Hamper", 2, 3998n],
-    ["Tea for one", 1, 1700n],
+    ["Hamper", 2, 3798n],
+    ["Tea for one", 1, 1650n],
   ]);
-  assert.equal(priced.total, 3998n + 1700n + 1337n - 134n);
+  assert.equal(priced.total, 3798n + 1650n + 1337n - 134n);
+});
+
+test("a kit that is left out keeps its name, and leaves its pieces to a smaller one", () => {
+  const priced = price(basketOf([TEA, 3], [MUG, 2]), SMALL, { ...HAMPER, price: "23.00" });
+  assert.deepEqual(kitsOf(priced)[0], ["Tea for one", 2, 3400n]);
+  assert.deepEqual([priced.kits[1].promotion.name, priced.total], ["Hamper", 3899n]);
 });
 
 test("a kit whose parts have become cheaper costs what they cost, and the slip still names it", () => {
   const basket = basketOf([{ ...TEA, price: "3.00" }, 2], [MUG, 1]);
   const priced = price(basket, TENTH, HAMPER);
-  assert.deepEqual([kitsOf(priced), priced.total], [[["Hamper", 1, 1937n]], 1937n]);
+  assert.deepEqual([kitsOf(priced), priced.total], [[["Hamper", 1, 1743n]], 1743n]);
   assert.deepEqual(slipOf(basket, priced, [], 2).kits, ["Hamper"]);
 });
 
@@ -91,6 +102,8 @@ test("a barcode, a name and a tile find a kit without the server, and a product 
     ["Hamper"],
   );
   assert.deepEqual(catalogue.products, [TEA], "the copy on disk has no kit");
+  catalogue.update([{ ...MUG, former_skus: [HAMPER.barcode] }]);
+  assert.deepEqual(found(HAMPER.barcode), ["Hamper", 1]);
   catalogue.update([{ ...MUG, barcode: HAMPER.barcode }]);
   assert.deepEqual(found(HAMPER.barcode), ["Mug", 1]);
 });

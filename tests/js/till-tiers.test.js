@@ -10,6 +10,7 @@ import {
   priceBasket,
   setQuantity,
 } from "../../store_manager/web/static/till/basket/basket.js";
+import { promotionsOfOrder } from "../../store_manager/web/static/till/basket/order-basket.js";
 import { applyTenders, isOvercharged } from "../../store_manager/web/static/till/basket/tenders.js";
 import { slipOf } from "../../store_manager/web/static/till/offline/slips.js";
 
@@ -55,6 +56,17 @@ test("an order is changed at the prices of its own group, whatever its customer 
   const order = { lines: [], rates: {}, exemptFrom: [], campaign: campaignOf([TRADE]) };
   assert.equal(priceOf({ ...wines(1, 1), order: { ...order, customerGroup: "Métiers" } }).total, 1350n);
   assert.equal(priceOf({ ...wines(1, 1), order, customer: TRADER }).total, 1500n);
+});
+
+test("an order keeps the price that it got after its group was renamed, and gets no other group's", () => {
+  const staff = promotion("Staff", { customer_groups: ["Staff"], steps: [{ from: 1, percent: 40 }] });
+  const all = promotionsOfOrder({ customer_group: "Pros", promotions: [{ promotion_id: "Trade" }] }, [TRADE, staff]);
+  const order = { lines: [], rates: {}, exemptFrom: [], campaign: campaignOf(all), customerGroup: "Pros" };
+  assert.equal(priceOf({ ...wines(1, 1), order }).total, 1350n);
+});
+
+test("a group whose name is only an accent is not everybody", () => {
+  assert.equal(priceOf(wines(1, 1), [{ ...TRADE, customer_groups: ["\u0301"] }]).total, 1500n);
 });
 
 test("a slip names the customer only if their group has saved something", () => {

@@ -13,10 +13,13 @@ const results = baskets.map(({ lines, chosen, discounts, pricesIncludeTax, custo
     { at: 0, location: "main", places: 2, codes: ["A", "B", "C"], customerGroup },
   );
   const sold = lines.map((line) => ({ ...line, unitPrice: toUnits(line.unitPrice, 2) }));
-  const { savings, total } = price(sold, discounts, { pricesIncludeTax, exemptFrom: [], offers });
+  const priceWith = (some) => price(sold, discounts, { pricesIncludeTax, exemptFrom: [], offers: some });
+  const { savings, total } = priceWith(offers);
+  const kits = savings.map(({ offer }) => offer).filter((offer) => offer.kitPieces);
   return {
     savings: savingsToSend(savings, 2).map(({ name, line, amount }) => [name, line, amount]),
     total: toDecimal(total, 2),
+    withoutEachKit: kits.map((kit) => toDecimal(priceWith(offers.filter((one) => one !== kit)).total, 2)),
   };
 });
 process.stdout.write(JSON.stringify({ results, names: names.map((one) => [identityOf(one), identityOfCategory(one)]) }));

@@ -49,10 +49,10 @@ def read(code: str, location: str = MAIN) -> Scan:
                 return Scan(product, 1, price or None)
             is_price = settings.scale_label_value == scale_labels.PRICE
             return Scan(product, (_quantity_for(price, product.at(location)) if is_price else label.value) or None)
+    if kit := kits.find(settings, code):  # it may have taken over a former SKU
+        raise ProductNotFound(f"{code} is the barcode of the kit {kit.name}. `GET /promotions?barcode=` has its parts.")
     for product in packs.drop_unsellable(former_skus.find(code)):
         return Scan(product, None if product.unit else 1)
-    if kit := kits.find(settings, code):
-        raise ProductNotFound(f"{code} is the barcode of the kit {kit.name}. `GET /promotions?barcode=` has its parts.")
     raise ProductNotFound(f"No product has the code {code}.")
 
 

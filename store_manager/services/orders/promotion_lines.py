@@ -111,7 +111,7 @@ def _list_applied(
     """
     # A valid code is named even if it saves nothing: it still counts when the items change.
     named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
-    named |= {kit.promotion_id: _name(kit) for kit in kits.list_without_saving(offers, lines)}
+    named |= {kit.promotion_id: _name(kit) for kit in kits.list_complete(offers, lines)}
     for saving in given:
         if saving.amount:
             named[saving.promotion_id] = AppliedPromotion(saving.promotion_id, saving.name)
@@ -154,7 +154,9 @@ def _compute(
         if product and row.quantity and row.line not in asked.kept:
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
-            goods[row.line] = savings.Line(keys, row.quantity, row.unit_price, sold_as.price_per, bool(sold_as.unit))
+            goods[row.line] = savings.Line(
+                keys, row.quantity, row.unit_price, sold_as.price_per, bool(sold_as.unit), bool(product.pack_of)
+            )
     return _by_line(savings.find_savings(goods, offers, currency, total_with)) | _add_up(
         asked.list_kept(), lines, currency
     )

@@ -126,11 +126,23 @@ def _list_claimed_values(product: Product) -> list[str | None]:
 
 
 def require_unused_codes(product: Product, before: Product | None) -> None:
-    """Raise `RequestInvalid` if a product gets a barcode or a SKU that would hide a kit from scans."""
-    known = set(_list_codes(before)) if before and before.state != ResourceState.RETIRED else set()
+    """Raise `RequestInvalid` if a product gets a barcode, a SKU or a scale code that would hide a kit from scans."""
+    on_sale = before if before and before.state != ResourceState.RETIRED else None
+    known = _list_codes(on_sale) if on_sale else []
     for param, code in _list_codes(product):
         if (param, code) not in known and (kit := find(shop.current(), code)):
             raise _taken_by_kit_error(param, kit)
+    is_new = on_sale is None or on_sale.scale_code != product.scale_code
+    if product.scale_code and is_new and (kit := _find_by_scale_code(shop.current(), product.scale_code)):
+        raise _taken_by_kit_error("scale_code", kit)
+
+
+def _find_by_scale_code(settings: Shop, scale_code: str) -> Promotion | None:
+    for kit in (one for one in settings.promotions if one.barcode):
+        label = scale_labels.read(kit.barcode, settings.scale_label_layout)
+        if label and label.scale_code == scale_code:
+            return kit
+    return None
 
 
 def _taken_by_kit_error(param: str, kit: Promotion) -> RequestInvalid:
@@ -143,19 +155,17 @@ def _list_codes(product: Product) -> list[tuple[str, str]]:
     return [(param, code) for param, code in (("barcode", product.barcode), *further, ("sku", product.sku)) if code]
 
 
-def list_without_saving(offers: Sequence[Offer], lines: Iterable[OrderRow]) -> list[Promotion]:
-    """Return the kits that these lines complete, and whose parts cost no more than the kit. Receipts name them too."""
+def list_complete(offers: Sequence[Offer], lines: Iterable[OrderRow]) -> list[Promotion]:
+    """Return the kits that these lines complete, the largest first. Receipts name them, whatever they save."""
     kits = sorted((one for one in offers if one.kit_pieces), key=lambda one: -one.kit_pieces)
     unused: Counter[UUID] = Counter()
-    prices: dict[UUID, Decimal] = {}
     for row in (line.as_sold for line in lines) if kits else ():
         unused[row.product_id] += row.quantity
-        prices[row.product_id] = max(row.unit_price, prices.get(row.product_id, ZERO))
     found = []
     for kit in (one.promotion for one in kits):
         pieces = _pieces_of(kit)
         times = min(unused[key] // count for key, count in pieces.items())
         unused.subtract({key: count * times for key, count in pieces.items()})
-        if times and sum(prices[key] * count for key, count in pieces.items()) <= kit.price:
+        if times:
             found.append(kit)
     return found

@@ -248,6 +248,13 @@ def _get_own(promotion_id: UUID, settings: Shop, version: int | None) -> Listed:
     return found
 
 
+def require_groups_allowed(*groups: str | None) -> None:
+    """Raise `OperationNotAllowed` unless the caller has the locations of each promotion that names such a group."""
+    for offer in shop.current().offers:
+        if offer.customer_groups and any(map(offer.is_for, groups)):
+            _require_allowed(offer.promotion)
+
+
 def _require_allowed(promotion: Promotion) -> None:
     for location in promotion.locations or [ALL]:
         locations.require_allowed(location)

@@ -1,11 +1,12 @@
 """What promotions take off a basket. These functions read and write nothing; the till has the same in `promotions.js`.
 
 Promotions apply in their order, then all tiers together, and those from a minimum spend last. A unit serves at most
-one `each` or `group`. Only tiers, codes and promotions that exclude each other are chosen by what they save. Tiers are
-rounded for each line. Any other saving is rounded once and shared among the lines that earned it. So each return
-refunds its part of the price, and taxes need no rule of their own.
+one `each` or `group`. Only tiers, kits, codes and promotions that exclude each other are chosen by what they save.
+Tiers are rounded for each line. Any other saving is rounded once and shared among the lines that earned it. So each
+return refunds its part of the price, and taxes need no rule of their own.
 
-Invariants: the savings of a line add up to at most its total, and a further code never raises what the customer pays.
+Invariants: the savings of a line add up to at most its total, and neither a further code nor the kits raise what the
+customer pays.
 """
 
 from __future__ import annotations
@@ -31,6 +32,9 @@ Keys = frozenset[tuple[str, object]]
 MAX_MIXES = 16
 """How many choices among the rivals of the earlier exclusion groups are tried with the next group."""
 
+MAX_KIT_MIXES = 4
+"""How many choices among the earlier kits are tried with the next kit. Up to three kits, that is every choice."""
+
 
 def keys_of(categories: Iterable[str | None], families: Iterable[str | None], products: Iterable[UUID]) -> Keys:
     """Return the compared forms of what a promotion names, or of what a product belongs to."""
@@ -51,6 +55,7 @@ class Line(NamedTuple):
     unit_price: Decimal
     price_per: int = 1
     is_weighed: bool = False
+    is_pack: bool = False
 
 
 class Part(NamedTuple):
@@ -133,6 +138,9 @@ class _Row:
     units: int
     unused: int
     left: Decimal
+    is_pack: bool = False
+    reduced: list[tuple[int, Decimal]] = field(default_factory=list)
+    """The units that each promotion has taken, and what it saves on them."""
 
 
 _Found = tuple[Fraction, "Mapping[_Row, Decimal]"]
@@ -152,8 +160,34 @@ def find_savings(
     choices = [offers]
     for code in dict.fromkeys(one.promotion.code for one in offers if one.promotion.code):
         choices += [[one for one in choice if one.promotion.code != code] for choice in choices]
-    found = [_apply_best_rivals(lines, choice, currency) for choice in choices]
-    return min(found, key=total_with) if len(found) > 1 else found[0]
+    if len(choices) == 1 and (len(offers) == 1 or not any(one.kit_pieces for one in offers)):
+        return _apply_best_rivals(lines, offers, currency)
+    return min((_choose_kits(lines, one, currency, total_with) for one in choices), key=lambda mix: mix.total).savings
+
+
+class _KitMix(NamedTuple):
+    """A choice of kits by their index among the offers, and what the basket then saves and costs."""
+
+    kits: frozenset[int]
+    savings: list[Saving]
+    total: Decimal
+
+
+def _choose_kits(
+    lines: Mapping[int, Line], offers: Sequence[Offer], currency: str, total_with: Callable[[list[Saving]], Decimal]
+) -> _KitMix:
+    """Leave out the kits that would raise the total, as their parts have better offers. A tie goes to the kit."""
+
+    def mix_of(kits: frozenset[int]) -> _KitMix:
+        chosen = [one for at, one in enumerate(offers) if at in kits or not one.kit_pieces]
+        savings = _apply_best_rivals(lines, chosen, currency)
+        return _KitMix(kits, savings, total_with(savings))
+
+    mixes = [mix_of(frozenset())]
+    for kit in (at for at, one in enumerate(offers) if one.kit_pieces):
+        wider = [mix_of(mix.kits | {kit}) for mix in mixes]
+        mixes = sorted(wider + mixes, key=lambda mix: mix.total)[:MAX_KIT_MIXES]
+    return mixes[0]
 
 
 def _sum_of(savings: list[Saving]) -> Decimal:
@@ -188,12 +222,14 @@ def _apply(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) ->
 def _apply_in_turn(offers: Sequence[Offer], rows: list[_Row], currency: str) -> list[Saving]:
     savings = []
     for offer in offers:
+        unused = {row: row.unused for row in rows}
         exact, weights = _RULES[offer.kind](offer, rows)
         if exact and (amount := round_amount(exact, currency)):
             involved = [row for row in rows if row in weights]
             parts = dict(zip(involved, share(amount, [weights[row] for row in involved], currency), strict=True))
             for row, part in parts.items():
                 row.left -= part
+                row.reduced.append((unused[row] - row.unused, part))
             savings.append(Saving(offer, {row.number: part for row, part in parts.items() if part}))
     return savings
 
@@ -203,8 +239,10 @@ def _row_of(number: int, line: Line, currency: str) -> _Row:
         total = round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency)
         return _Row(number, line.keys, is_piece=False, price=total, units=1, unused=1, left=total)
     total = line.unit_price * line.quantity
-    pieces = line.quantity
-    return _Row(number, line.keys, is_piece=True, price=line.unit_price, units=pieces, unused=pieces, left=total)
+    price, pieces = line.unit_price, line.quantity
+    return _Row(
+        number, line.keys, is_piece=True, price=price, units=pieces, unused=pieces, left=total, is_pack=line.is_pack
+    )
 
 
 def _matching(rows: list[_Row], part: Part) -> list[_Row]:
@@ -223,18 +261,15 @@ def _save_on_each(offer: Offer, rows: list[_Row]) -> _Found:
 
 
 def _save_on_groups(offer: Offer, rows: list[_Row]) -> _Found:
-    """Make groups of the dearest unused pieces, until a group is incomplete or saves nothing.
-
-    A kit takes its pieces even if it saves nothing, so that no other offer lowers its price.
-    """
+    """Make groups of the dearest unused pieces, until a group is incomplete or saves nothing."""
     queues = [
         sorted((row for row in _matching(rows, part) if row.is_piece), key=lambda row: (row.price, -row.number))
         for part in offer.parts
     ]
     saved, weights = Fraction(), dict[_Row, "Decimal"]()
     while pieces := _find_next_group(offer.parts, queues):
-        saving = max(_saving_of_group(offer, pieces), Fraction())
-        if not (saving or offer.kit_pieces):
+        saving = _saving_of_group(offer, pieces)
+        if saving <= 0:
             break
         taken: Counter[_Row] = Counter()
         for row, units in pieces:
@@ -301,7 +336,7 @@ def _saving_of_group(offer: Offer, pieces: list[tuple[_Row, int]]) -> Fraction:
 
 
 def _save_by_tiers(offers: Sequence[Offer], rows: list[_Row], currency: str) -> list[Saving]:
-    """Give each line what its best step saves beyond its savings so far. Of two that save alike, the earlier wins.
+    """Give each unit what its best step saves beyond its savings so far. Of two that save alike, the earlier wins.
 
     A step counts the pieces of all matching lines, also those that another promotion has used.
     """
@@ -311,26 +346,36 @@ def _save_by_tiers(offers: Sequence[Offer], rows: list[_Row], currency: str) -> 
         covered = _matching(rows, saving.offer.parts[0])
         pieces = sum(row.units for row in covered if row.is_piece)
         for row in covered:
-            amount = max(_saving_of_step(step, row, pieces, currency) for step in saving.offer.steps)
-            if row not in best or amount > best[row][0]:
-                best[row] = amount, saving
+            steps = [step for step in saving.offer.steps if _applies(step, saving.offer, row, pieces)]
+            extra = max((_extra_of_step(step, row, currency) for step in steps), default=ZERO)
+            if extra > (best[row][0] if row in best else ZERO):
+                best[row] = extra, saving
     for row in (one for one in rows if one in best):
-        amount, saving = best[row]
-        saved_so_far = row.price * row.units - row.left
-        if amount > saved_so_far:
-            saving.lines[row.number] = amount - saved_so_far
-            row.left -= amount - saved_so_far
+        extra, saving = best[row]
+        saving.lines[row.number] = extra
+        row.left -= extra
     return [saving for saving in savings if saving.lines]
 
 
-def _saving_of_step(step: Step, row: _Row, pieces: int, currency: str) -> Decimal:
-    """Return what a step takes off a whole line. Weighed goods get only a percent from 1."""
-    is_reached = step.pieces <= pieces if row.is_piece else step.pieces == 1 and step.price is None
-    if not is_reached:
-        return ZERO
-    if step.price is None:
-        return round_amount(Fraction(row.price * row.units) * step.rate, currency)
-    return max(row.price - step.price, ZERO) * row.units
+def _applies(step: Step, offer: Offer, row: _Row, pieces: int) -> bool:
+    """Weighed goods get only a percent from 1. A pack gets a unit price only if the offer names that very product."""
+    if not row.is_piece:
+        return step.pieces == 1 and step.price is None
+    if row.is_pack and step.price is not None:
+        return step.pieces <= pieces and any(kind == "product" for kind, _ in offer.parts[0].keys & row.keys)
+    return step.pieces <= pieces
+
+
+def _extra_of_step(step: Step, row: _Row, currency: str) -> Decimal:
+    """Return what a step adds to a line's savings. Units that other promotions have taken are compared apart."""
+
+    def saving_on(units: int) -> Decimal:
+        if step.price is None:
+            return round_amount(Fraction(row.price * units) * step.rate, currency)
+        return max(row.price - step.price, ZERO) * units
+
+    loose = row.units - sum(units for units, _ in row.reduced)
+    return saving_on(loose) + sum(max(saving_on(units) - saved, ZERO) for units, saved in row.reduced)
 
 
 def _save_on_spend(offer: Offer, rows: list[_Row]) -> _Found:

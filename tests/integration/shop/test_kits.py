@@ -63,12 +63,17 @@ def test_a_kit_never_costs_more_than_its_parts_and_is_named_even_without_a_savin
         "price",
         "is more than the parts cost together (19.05): add a product for the packaging",
     )
-    api.call("POST", "/promotions", name="Tenth", kind="each", percent=10)
     url = f"/promotions/{api.call('POST', '/promotions', **kit_of(jam, box))['promotion_id']}"
     sale = sell(api, [jam, box])
     assert sale["discount"] == "0.00"
     assert "Hamper" in receipt_of(api, sale)
     assert "Hamper" not in receipt_of(api, sell(api, [jam]))
+
+    tenth = api.call("POST", "/promotions", name="Tenth", kind="each", percent=10)
+    reduced = sell(api, [jam, box])
+    assert [pick(saving, "name amount") for saving in reduced["promotions"]] == [("Hamper", "0.00"), ("Tenth", "2.00")]
+    assert "Hamper" in receipt_of(api, reduced)
+    api.send("DELETE", f"/promotions/{tenth['promotion_id']}")
 
     api.call("PATCH", f"/products/{jam['product_id']}", price="5.00")
     cheaper = sell(api, [jam, box])
@@ -119,6 +124,13 @@ def test_a_barcode_belongs_to_a_product_or_to_one_kit(api):
         assert refusal_of(response) == (param, message)
     assert message in api.send("POST", "/batches/products", lines=[new | {"barcode": barcode}]).text
     assert api.call("GET", f"/products?sku={new['sku']}")["products"] == []
+
+    api.call("POST", "/promotions", **kit_of(jam, barcode="2987654000007"))
+    assert refusal_of(api.send("POST", "/products", **new, unit="g", scale_code="2987654")) == ("scale_code", message)
+    former = api.call("GET", f"/products/{jam['product_id']}")["sku"]
+    api.call("PATCH", f"/products/{jam['product_id']}", sku=str(uuid4()))
+    api.call("POST", "/promotions", **kit_of(jam, barcode=former))
+    assert "kit Hamper" in api.call("GET", f"/products/scan?code={former}", status=404)["detail"]
 
     favourites = [kit["promotion_id"]]
     assert api.call("PUT", "/shop/favourites", favourites=favourites)["favourites"] == favourites

@@ -14,6 +14,7 @@ from store_manager.maintenance.backups import files
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
 from tests.support.shop import shops
+from tests.support.shop.locations import NORTH, chain_of_shops, limit_caller
 from tests.support.shop.sale_items import CARD, as_clerk, new_item, one, pick
 from tests.support.shop.web_shops import KeyClient, closed_store
 
@@ -279,3 +280,24 @@ def test_a_web_shop_gets_the_trade_price_only_for_a_customer_whom_the_staff_have
         assert saved_by(order) == [("Trade price", "1.04")]
         set_group(owner, user_id, None)
         web.on(order, "items", "PUT", items=[item | {"quantity": 2}], status=403)
+
+
+def test_a_unit_price_for_a_category_skips_a_pack(api):
+    bottle = new_item("10.00", category="Wine")
+    values = {"category": "Wine", "pack_of": bottle["product_id"], "pack_units": 6}
+    pack = api.call("POST", "/products", sku=f"6-{bottle['product_id']}", name="Case", price="55.00", **values)
+    promote(api, CASE, steps=[{"from": 2, "price": "8.50"}])
+    items = [bottle, {"product_id": pack["product_id"], "quantity": 1}]
+    assert saved_by(api.call("POST", "/sales", items=items, payments=[CARD], **ASKED)) == [("Case", "1.50")]
+
+
+def test_a_limited_manager_changes_only_groups_whose_promotions_are_at_their_locations(api, monkeypatch):
+    with chain_of_shops():
+        promote(api)
+        promote(api, customer_groups=["Club"], locations=[NORTH])
+        trader, other = new_customer(), new_customer(None)
+        limit_caller(monkeypatch, NORTH)
+        for user_id, group, status in ((other, "trade", 403), (trader, None, 403), (trader, "Trade", 200)):
+            api.call("PATCH", f"/users/{user_id}", customer_group=group, status=status)
+        api.call("POST", "/batches/customers", lines=[{"name": "A friend", "customer_group": "Trade"}], status=403)
+        assert api.call("PATCH", f"/users/{other}", customer_group="Club")["customer_group"] == "Club"

@@ -59,6 +59,13 @@ def test_an_old_till_gives_no_tier_and_is_refused_online_and_flagged_offline(api
     online, _ = ring_up(released_scripts, api, [tea, mug, bread])
     assert saved_by(api.call("POST", "/sales", **online)) == [("Set", "5.00")]
 
+    jam = new_item("5.00", 2)  # an old till lets an earlier offer take the parts of a kit
+    api.call("POST", "/promotions", name="Jam", kind="each", percent=10, products=[jam["product_id"]])
+    pair = [{"count": 2, "products": [jam["product_id"]]}]
+    api.call("POST", "/promotions", name="Pair", kind="group", parts=pair, price="8.00", barcode=uuid4().hex[:12])
+    online, _ = ring_up(released_scripts, api, [jam])
+    assert api.call("POST", "/sales", status=409, **online)["code"] == "TOTAL_CHANGED"
+
     online, offline = ring_up(released_scripts, api, items, trader)
     assert api.call("POST", "/sales", status=409, **online)["code"] == "TOTAL_CHANGED"
     sale = api.call("POST", "/sales", **offline)

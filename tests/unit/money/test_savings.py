@@ -6,6 +6,7 @@ import shutil
 import subprocess
 from collections import Counter
 from decimal import Decimal
+from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from uuid import UUID
@@ -67,12 +68,14 @@ def save_on_server(basket, offers):
             Decimal(one["unitPrice"]),
             one["pricePer"],
             bool(product.get("unit")),
+            bool(product.get("pack_of")),
         )
         for number, one in enumerate(basket["lines"])
         if (product := one.get("product"))
     }
     offers = [one for one in offers if one.is_for(basket["customerGroup"])]
-    return listed(savings.find_savings(goods, offers, "CAD", lambda one: price_on_server(basket, listed(one)).total))
+    total_of = cache(lambda saved: price_on_server(basket, saved).total)  # many choices save alike
+    return listed(savings.find_savings(goods, offers, "CAD", lambda one: total_of(tuple(map(tuple, listed(one))))))
 
 
 def listed(found):
@@ -108,6 +111,7 @@ def basket_of(lines, chosen, discounts=(), *, includes_tax=False, group="Métier
 VAT = {"VAT": "20"}
 PRODUCTS = [str(UUID(int=number)) for number in range(6)]
 TRADE = tiers((1, 10), customer_groups=["Staff", " METIERS"])
+TEA, MUG, CASE = PRODUCTS[2:5]
 EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the refunds for single units of lines
     "the second one is free, and both share that": (
         [line(1, "30.00"), line(1, "20.00")],
@@ -248,6 +252,52 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
         "18.00",
         [],
     ),
+    "a unit price skips a pack, which counts as one piece and keeps the percent": (
+        [line(11, "10.00", "wine"), line(1, "55.00", "wine", product_id=CASE, pack_of=PRODUCTS[1])],
+        [tiers((6, 10), (12, "8.50"), categories=["wine"]), tiers((1, "9.00"), products=[PRODUCTS[1]])],
+        "16.50 5.50",
+        "143.00",
+        [],
+    ),
+    "a pack that is named gets the unit price": (
+        [line(2, "55.00", product_id=CASE, pack_of=PRODUCTS[1])],
+        [tiers((2, "50.00"), products=[CASE])],
+        "10.00",
+        "100.00",
+        [],
+    ),
+    "a kit rests if its parts have a better offer, and another kit still applies": (
+        [line(1, "10.00", product_id=TEA), line(1, "20.00", product_id=MUG), line(2, "5.00")],
+        [
+            promotion("each", products=[TEA], percent=30),
+            kit("29.00", (1, TEA), (1, MUG)),
+            kit("8.00", (2, PRODUCTS[1])),
+        ],
+        "3.00 0.00 2.00",
+        "35.00",
+        [],
+    ),
+    "a kit rests if the basket would miss a minimum": (
+        [line(2, "25.00", product_id=TEA)],
+        [kit("49.00", (2, TEA)), promotion("spend", minimum="50.00", amount="5.00")],
+        "5.00",
+        "45.00",
+        [],
+    ),
+    "loose units get their tier beside a kit": (
+        [line(3, "10.00", product_id=TEA), line(1, "20.00", product_id=MUG)],
+        [TRADE, kit("21.00", (1, TEA), (1, MUG))],
+        "5.00 6.00",
+        "39.00",
+        [],
+    ),
+    "a strong offer on one unit does not hide a weak set on its line from a tier": (
+        [line(6, "10.00")],
+        [TRADE, promotion("group", [5], price="49.00"), promotion("each", percent=30)],
+        "8.00",
+        "52.00",
+        [],
+    ),
     "a billion pieces are not counted one by one": (
         [line(10**9, "3.00")],
         [promotion("group", [3], percent=100, discounted=1)],
@@ -333,6 +383,7 @@ def draw_line(rng):
         product_id=rng.choice(PRODUCTS),
         family=rng.choice([None, *FAMILIES]),
         unit="g" if rng.random() < 0.15 else None,
+        pack_of=PRODUCTS[0] if rng.random() < 0.2 else None,
     )
     return drawn | {"product": None} if rng.random() < 0.05 else drawn
 
@@ -368,6 +419,7 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     for number, (basket, at_till) in enumerate(zip(baskets, results, strict=True)):
         saved = save_on_server(basket, [offers[index] for index in basket["chosen"]])
         assert at_till["savings"] == saved, number
+        assert all(Decimal(at_till["total"]) <= Decimal(one) for one in at_till["withoutEachKit"]), number
         if number % 10 == 0:  # the arithmetic after the savings has a comparison of its own
             priced = price_on_server(basket, saved)
             assert at_till["total"] == str(priced.total), number

@@ -227,7 +227,7 @@ export class Catalogue {
   }
 
   /**
-   * Return what a whole barcode, SKU, scale label, former SKU or barcode of a kit means, in this order.
+   * Return what a whole barcode, SKU, scale label, barcode of a kit or former SKU means, in this order.
    * @param {string} code
    * @param {number} places The decimal places of a price on a label.
    * @returns {Picked | undefined}
@@ -242,7 +242,7 @@ export class Catalogue {
     const weighed = label && this.#byCode.get(`l${label.scaleCode}`);
     if (!label || !weighed) {
       const isScanned = (/** @type {Product} */ kit) => keys.includes(`b${identityOfBarcode(kit.sku)}`);
-      const other = this.#byCode.get(`f${identityOfSku(code)}`) ?? this.#kits().all.find(isScanned);
+      const other = this.#kits().all.find(isScanned) ?? this.#byCode.get(`f${identityOfSku(code)}`);
       return other && { product: other };
     }
     if (!label.value) {

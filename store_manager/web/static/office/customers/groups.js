@@ -2,12 +2,13 @@
 
 import { findGroup, MAX_GROUP_LENGTH, readGroups, useGroups } from "../../shared/customer-groups.js";
 import { isSameGroup } from "../../shared/identities.js";
-import { call, serverNow } from "../../ui/api.js";
+import { call, Refused, serverNow, versionOf } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
+import { isLimited } from "../../ui/locations.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
@@ -125,6 +126,7 @@ function GroupPage({ name }) {
       note: h(MemberCount, { key: edition, name }),
       actions: maySetGroups() && h(DialogButton, { label: t("add"), class: "", dialog: adding }),
       menu: maySetGroups() &&
+        !isLimited() &&
         may("change_promotion") && [
           h(DialogButton, { label: t("rename"), dialog: (onClose) => h(Renaming, { former: name, onClose }) }),
           h(Action, { run: dissolve, class: "danger" }, t("dissolve")),
@@ -194,10 +196,10 @@ function Renaming({ former, onClose }) {
 
 /** Repeating it finishes an interrupted run. @param {string} former @param {string} name @param {OnProgress} onProgress */
 async function renameGroup(former, name, onProgress) {
-  const { before, after } = planRenaming((await call("GET", "/promotions")).promotions, former, name);
-  await changePromotions(before);
+  const planNow = async () => planRenaming((await call("GET", "/promotions")).promotions, former, name);
+  await changePromotions((await planNow()).before);
   await moveAll(former, name, onProgress);
-  await changePromotions(after);
+  await changePromotions((await planNow()).after);
 }
 
 /** @param {string} name @param {OnProgress} onProgress */
@@ -209,8 +211,29 @@ async function dissolveGroup(name, onProgress) {
 
 /** @param {string} former @param {string | null} name @param {OnProgress} onProgress */
 async function moveAll(former, name, onProgress) {
-  const ids = (await readMembers(former)).members.map((user) => user.user_id);
-  await moveCustomers(ids, name, onProgress);
+  const { members } = await readMembers(former);
+  for (const [done, { user_id }] of members.entries()) {
+    onProgress({ done, all: members.length });
+    await moveMember(user_id, former, name);
+  }
+}
+
+/** Leaves a customer whom a colleague has moved meanwhile. @param {string} user_id @param {string} former @param {string | null} customer_group @returns {Promise<void>} */
+async function moveMember(user_id, former, customer_group) {
+  const path = { user_id };
+  try {
+    const user = await call("GET", "/users/{user_id}", { path });
+    if (isSameGroup(user.customer_group ?? "", former)) {
+      await call("PATCH", "/users/{user_id}", { path, body: { customer_group }, version: versionOf(user) });
+    }
+  } catch (error) {
+    const code = error instanceof Refused && error.code;
+    if (code === "VERSION_STALE") {
+      await moveMember(user_id, former, customer_group);
+    } else if (code !== "USER_NOT_FOUND") {
+      throw error;
+    }
+  }
 }
 
 /** @param {Change[]} changes */

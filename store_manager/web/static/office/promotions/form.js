@@ -198,10 +198,11 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
     const wanted = Object.entries({ name: values.name, ...termsOf(deal), ...readLimits(values, promotion) });
     const before = /** @type {Values} */ (stored ? { ...promotion, ...termsOf(stored) } : {});
     const changed = wanted.filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(before[name] ?? null));
-    // The fields of a deal make sense only together.
+    // The fields of a deal make sense only together, but the goods, steps and groups of tiers each stand alone.
     const formerTiers = promotion?.kind === "tiers" && { steps: [], customer_groups: [] };
     const terms = Object.entries({ ...formerTiers, ...termsOf(deal) });
-    const isNewDeal = stored && terms.some(([name]) => changed.some(([other]) => other === name));
+    const staysTiers = formerTiers && termsOf(deal).kind === "tiers";
+    const isNewDeal = stored && !staysTiers && terms.some(([name]) => changed.some(([other]) => other === name));
     const body = /** @type {Schema<"PromotionNew">} */ (Object.fromEntries([...changed, ...(isNewDeal ? terms : [])]));
     if (!promotion) {
       await callOnce("POST", "/promotions", { body });

@@ -353,7 +353,7 @@ export function priceBasket(basket, shop, at) {
     nextStepOf: (/** @type {number} */ index) => findNextStep(goods, offers, index, lineSavings[index] ?? 0n),
     discounts: priced.discounts.slice(quoted.length),
     quoted: quoted.map(({ line }, index) => ({ line, amount: priced.discounts[index] })),
-    kits: kitsIn(lines, offers, priced.savings, places),
+    kits: kitsIn(lines, offers, { savings: priced.savings, lineSavings }, places),
     rates,
     pricesIncludeTax: terms.pricesIncludeTax,
     // A server of version 1.0.0 refuses these fields, and its shop has no promotions.

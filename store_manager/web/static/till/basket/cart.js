@@ -1,6 +1,7 @@
 // A basket that is being filled: its scan queue, its prices, and what the stock says about it.
 
 import { toDecimal } from "../../shared/amounts.js";
+import { isSameGroup } from "../../shared/identities.js";
 import { newKey } from "../../ui/api.js";
 import { money, quantity as quantityText } from "../../ui/formats.js";
 import { texts } from "../../ui/texts.js";
@@ -132,8 +133,8 @@ export class Cart {
     const isMain = this === till.cart;
     if (customer && customer.user_id === former?.user_id) {
       const { name, customer_group: group } = customer;
-      const isSameGroup = (group ?? null) === (former.customer_group ?? null);
-      const cause = isSameGroup ? "customer_changed" : group ? "group_changed" : "group_ended";
+      const keepsGroup = isSameGroup(group ?? "", former.customer_group ?? "");
+      const cause = keepsGroup ? "customer_changed" : group ? "group_changed" : "group_ended";
       const text = `${rewards(cause, { name, group })} ${rewards("total_went", totals)}`;
       till.totalNotice = isMain ? text : till.totalNotice;
       till.say(text, "ask");

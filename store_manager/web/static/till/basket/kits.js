@@ -1,6 +1,7 @@
 // Kits in a basket. A basket has only their parts, as ordinary lines, and the promotion gives these the kit's price.
 
 import { sum, toUnits } from "../../shared/amounts.js";
+import { divide } from "./shares.js";
 
 /**
  * @import {Line} from "./basket.js"
@@ -23,17 +24,36 @@ export const asProduct = (kit, category) => ({
 export const partsOf = (kit) => kit.parts.map(({ products, count }) => ({ productId: products[0], count }));
 
 /**
- * Return the kits that these lines complete. They take their pieces in the order in which promotions apply.
- * @param {Line[]} lines @param {Offer[]} offers @param {Saving[]} savings @param {number} places
+ * Return the kits that these lines complete, whatever they save. One that saves nothing costs what its parts cost now.
+ * @param {Line[]} lines @param {Offer[]} offers @param {{savings: Saving[], lineSavings: bigint[]}} priced @param {number} places
  * @returns {CompleteKit[]}
  */
-export function kitsIn(lines, offers, savings, places) {
-  const kits = offers.filter((offer) => offer.kitPieces).sort((one, other) => other.kitPieces - one.kitPieces);
+export function kitsIn(lines, offers, { savings, lineSavings }, places) {
+  const kits = offers
+    .filter((offer) => offer.kitPieces)
+    .sort((one, other) => other.kitPieces - one.kitPieces)
+    .map((offer) => offer.promotion);
+  const savedBy = (/** @type {Promotion} */ kit) =>
+    savings.find((one) => one.promotionId === kit.promotion_id)?.amount ?? 0n;
+  // A kit that was left out has left its pieces to the others.
+  const applied = fillKits(lines, kits.filter(savedBy), [], places);
+  const idle = fillKits(lines, kits, lineSavings, places).filter(({ promotion }) => !savedBy(promotion));
+  return [...applied.map((kit) => ({ ...kit, price: kit.price - savedBy(kit.promotion) })), ...idle];
+}
+
+/**
+ * Let each kit in turn take its pieces, and return those that are complete, with what their pieces cost.
+ * @param {Line[]} lines @param {Promotion[]} kits @param {bigint[]} lineSavings @param {number} places
+ * @returns {CompleteKit[]}
+ */
+function fillKits(lines, kits, lineSavings, places) {
   const rows = (kits.length > 0 ? lines : [])
-    .map(({ product, quantity, price }) => ({
+    .map(({ product, quantity, price }, index) => ({
       id: product.product_id,
+      quantity,
       unused: quantity,
       price: toUnits(price, places),
+      saved: lineSavings[index] ?? 0n,
     }))
     .sort((one, other) => Number(other.price - one.price));
   const rowsOf = (/** @type {string} */ id) => rows.filter((row) => row.id === id);
@@ -47,21 +67,17 @@ export function kitsIn(lines, offers, savings, places) {
       const units = Math.min(missing, row.unused);
       row.unused -= units;
       missing -= units;
-      cost += row.price * BigInt(units);
+      cost += row.price * BigInt(units) - (units ? divide(row.saved * BigInt(units), BigInt(row.quantity)) : 0n);
     }
     return cost;
   }
 
-  return kits.flatMap(({ promotion, price }) => {
+  return kits.flatMap((promotion) => {
     const parts = partsOf(promotion);
     const count = Math.min(...parts.map((part) => Math.floor(countUnused(part.productId) / part.count)));
     if (count === 0) {
       return [];
     }
-    const cost = sum(parts.map((part) => take(part.productId, part.count * count)));
-    const saved = savings.find((one) => one.promotionId === promotion.promotion_id)?.amount ?? 0n;
-    // Lines whose prices a quote has fixed may complete a kit, and yet not get its price.
-    const applies = saved > 0n || cost <= (price ?? 0n) * BigInt(count);
-    return applies ? [{ promotion, count, price: cost - saved }] : [];
+    return [{ promotion, count, price: sum(parts.map((part) => take(part.productId, part.count * count))) }];
   });
 }

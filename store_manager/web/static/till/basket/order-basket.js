@@ -21,6 +21,20 @@ async function readQuote(quote_id) {
 }
 
 /**
+ * Return today's promotions. Those that an order has got stay for its group, even if that has been renamed since.
+ * @param {Pick<import("../../ui/api.js").Schema<"Order">, "promotions" | "customer_group">} order
+ * @param {import("./basket.js").Campaign["promotions"]} all
+ */
+export function promotionsOfOrder({ promotions, customer_group }, all) {
+  const got = new Set(promotions?.map((one) => one.promotion_id));
+  return all.map((one) =>
+    customer_group && one.customer_groups?.length && got.has(one.promotion_id)
+      ? { ...one, customer_groups: [customer_group] }
+      : one,
+  );
+}
+
+/**
  * @param {string} order_id
  * @param {import("../till.js").Till} till
  * @returns {Promise<import("./basket.js").Basket>}
@@ -29,7 +43,7 @@ export async function readBasketOfOrder(order_id, till) {
   const order = await call("GET", "/orders/{order_id}", { path: { order_id } });
   const lines = /** @type {OrderLine[]} */ (order.lines)
     .filter((line) => line.quantity > 0)
-    .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, taxes, note }) => ({
+    .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, pack_of, taxes, note }) => ({
       id: line,
       product: till.copy.catalogue.get(product_id) ?? {
         product_id,
@@ -38,6 +52,7 @@ export async function readBasketOfOrder(order_id, till) {
         price: unit_price,
         unit: unit ?? undefined,
         price_per,
+        ...(pack_of && { pack_of }),
       },
       quantity,
       price: unit_price,
@@ -71,7 +86,9 @@ export async function readBasketOfOrder(order_id, till) {
       exemptFrom: order.tax_exemption ? untaxed : [],
       customerGroup: order.customer_group,
       shop: till.shopAt(order.location),
-      campaign: order.apply_promotions ? { promotions: till.promotions.all, at, location: order.location } : undefined,
+      campaign: order.apply_promotions
+        ? { promotions: promotionsOfOrder(order, till.promotions.all), at, location: order.location }
+        : undefined,
       quote: order.apply_promotions && order.quote_id ? await readQuote(order.quote_id) : undefined,
     },
   };

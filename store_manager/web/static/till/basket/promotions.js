@@ -6,7 +6,7 @@ import { identityOf, identityOfCategory } from "../../shared/identities.js";
 import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
 
 /**
- * @typedef {{product_id: string, category?: string | null, family?: string | null, unit?: string | null}} Goods
+ * @typedef {{product_id: string, category?: string | null, family?: string | null, unit?: string | null, pack_of?: string | null | undefined}} Goods
  * @typedef {{categories: string[], families: string[], products: string[]}} Named
  *
  * @typedef {object} Terms
@@ -46,12 +46,14 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[], offer?: Offer}} Saving
  *   A saving that a quote has fixed has no `offer`.
  * @typedef {{at: number | Date, location: string}} Occasion
- * @typedef {{index: number, keys: string[], isPiece: boolean, price: bigint, units: bigint, unused: bigint, left: bigint}} Row
+ * @typedef {{index: number, keys: string[], isPiece: boolean, packKey: string | null, price: bigint, units: bigint, unused: bigint, left: bigint, reduced: {units: bigint, saved: bigint}[]}} Row
  *   `unused` counts the units that no promotion has taken, and `left` is the amount after the savings so far.
+ *   `reduced` has the units that each promotion has taken. Only a pack has a `packKey`, by which an offer names it.
  * @typedef {{amount: bigint, weights: Map<Row, bigint>}} Found A saving, and the weights by which it is shared.
  */
 
 const MAX_MIXES = 16;
+const MAX_KIT_MIXES = 4;
 
 /** @type {WeakMap<Promotion, Offer>} */
 const prepared = new WeakMap();
@@ -118,11 +120,11 @@ export function problemOf({ starts_at, ends_at, locations }, { at, location }) {
  */
 export function offersOf(promotions, occasion) {
   const codes = (occasion.codes ?? []).map(cleanCode);
-  const group = identityOfCategory(occasion.customerGroup ?? "");
+  const group = occasion.customerGroup ? identityOfCategory(occasion.customerGroup) : null;
   return promotions
     .filter((one) => (!one.code || codes.includes(one.code)) && !problemOf(one, occasion))
     .map((one) => prepared.get(one) ?? prepare(one, occasion.places))
-    .filter(({ customerGroups }) => customerGroups.length === 0 || customerGroups.includes(group));
+    .filter(({ customerGroups }) => customerGroups.length === 0 || customerGroups.some((one) => one === group));
 }
 
 /**
@@ -255,11 +257,11 @@ function saveOnGroups(offer, rows) {
   let saved = 0n;
   for (let group = nextGroup(parts); group; group = nextGroup(parts)) {
     const saving = savingOfGroup(offer, group.pieces);
-    if (saving <= 0n && !offer.kitPieces) {
+    if (saving <= 0n) {
       break;
     }
     const times = [...group.taken].map(([row, units]) => row.unused / units).reduce(min);
-    saved += saving > 0n ? saving * times : 0n;
+    saved += saving * times;
     for (const [row, units] of group.taken) {
       row.unused -= units * times;
       weights.set(row, (weights.get(row) ?? 0n) + row.price * units * times);
@@ -282,16 +284,27 @@ function saveOnSpend({ parts, minimum, rate, amount }, rows) {
 /** Return how many pieces count towards the steps of an offer. @param {Row[]} covered */
 const countPieces = (covered) => sum(covered.map((row) => (row.isPiece ? row.units : 0n)));
 
-/** Return what a step takes off the whole line, once it is reached. @param {Step} step @param {Row} row */
-function savingOfStep({ rate, price }, row) {
+/**
+ * Return what a step takes off units of a line, once it is reached. A pack gets a unit price only if the offer names it.
+ * @param {Offer} offer @param {Step} step @param {Row} row
+ */
+function savingOfStep({ parts }, { rate, price }, row, units = row.units) {
   if (price === null) {
-    return divide(row.price * row.units * rate, HUNDRED_PERCENT);
+    return divide(row.price * units * rate, HUNDRED_PERCENT);
   }
-  return row.isPiece && price < row.price ? (row.price - price) * row.units : 0n;
+  const takesPrice = row.isPiece && (row.packKey === null || parts[0]?.keys.has(row.packKey));
+  return takesPrice && price < row.price ? (row.price - price) * units : 0n;
 }
 
-/** @param {Row} row */
-const savedSoFar = (row) => row.price * row.units - row.left;
+/**
+ * Return what a step adds to a line's savings. Units that other promotions have taken are compared apart.
+ * @param {Offer} offer @param {Step} step @param {Row} row
+ */
+function extraOfStep(offer, step, row) {
+  const loose = row.units - sum(row.reduced.map(({ units }) => units));
+  const extras = row.reduced.map(({ units, saved }) => savingOfStep(offer, step, row, units) - saved);
+  return savingOfStep(offer, step, row, loose) + sum(extras.filter((extra) => extra > 0n));
+}
 
 /**
  * Return what the best tier of each row saves beyond the row's savings so far.
@@ -307,7 +320,7 @@ function findBestTiers(offers, rows) {
     for (const row of covered) {
       for (const step of offer.steps) {
         const isReached = step.from <= (row.isPiece ? pieces : 1n);
-        const extra = isReached ? savingOfStep(step, row) - savedSoFar(row) : 0n;
+        const extra = isReached ? extraOfStep(offer, step, row) : 0n;
         if (extra > (best.get(row)?.extra ?? 0n)) {
           best.set(row, { offer, extra });
         }
@@ -333,9 +346,13 @@ export function findNextStep(lines, offers, index, saved) {
   }
   const ahead = tiers
     .filter(({ parts }) => matching([row], parts[0]).length > 0)
-    .flatMap(({ parts, steps }) => {
-      const pieces = countPieces(matching(rows, parts[0]));
-      return steps.map((step) => ({ step, missing: Number(step.from - pieces), saving: savingOfStep(step, row) }));
+    .flatMap((offer) => {
+      const pieces = countPieces(matching(rows, offer.parts[0]));
+      return offer.steps.map((step) => ({
+        step,
+        missing: Number(step.from - pieces),
+        saving: savingOfStep(offer, step, row),
+      }));
     })
     .filter(({ missing, saving }) => missing > 0 && saving > saved);
   return ahead.sort((one, other) => one.missing - other.missing || Number(other.saving - one.saving))[0];
@@ -359,19 +376,11 @@ function rowsOf({ product, quantity, unitPrice, pricePer = 1 }, index) {
   const left = divide(unitPrice * BigInt(quantity), BigInt(pricePer));
   const isPiece = !unit && pricePer === 1;
   const units = isPiece ? BigInt(quantity) : 1n;
-  return [{ index, keys, isPiece, price: isPiece ? unitPrice : left, units, unused: units, left }];
+  const packKey = product.pack_of ? `p${product_id}` : null;
+  return [
+    { index, keys, isPiece, packKey, price: isPiece ? unitPrice : left, units, unused: units, left, reduced: [] },
+  ];
 }
-
-/**
- * Return the first of the choices that cost the least.
- * @template T
- * @param {T[]} choices
- * @param {(choice: T) => bigint} costOf
- */
-const cheapestOf = (choices, costOf) =>
-  choices
-    .map((choice) => ({ choice, cost: choices.length > 1 ? costOf(choice) : 0n }))
-    .reduce((best, one) => (one.cost < best.cost ? one : best)).choice;
 
 /**
  * Return what each offer takes off each line, for those that save something. Each choice among the codes is tried.
@@ -386,8 +395,34 @@ export function savingsOf(lines, offers, totalWith) {
   for (const code of new Set(fitting.map((one) => one.promotion.code).filter(Boolean))) {
     choices.push(...choices.map((choice) => choice.filter((one) => one.promotion.code !== code)));
   }
-  const found = choices.map((choice) => applyBestRivals(lines, rows, choice));
-  return cheapestOf(found, totalWith);
+  if (choices.length === 1 && (fitting.length === 1 || !fitting.some((one) => one.kitPieces))) {
+    return applyBestRivals(lines, rows, fitting);
+  }
+  return choices
+    .map((choice) => chooseKits(lines, rows, choice, totalWith))
+    .reduce((best, mix) => (mix.total < best.total ? mix : best)).savings;
+}
+
+/**
+ * Leave out the kits that would raise the total, as their parts have better offers. A tie goes to the kit.
+ * @param {import("./pricing.js").Line[]} lines
+ * @param {Row[]} rows
+ * @param {Offer[]} offers
+ * @param {(savings: Saving[]) => bigint} totalWith
+ */
+function chooseKits(lines, rows, offers, totalWith) {
+  /** @param {Offer[]} kits */
+  function mixOf(kits) {
+    const chosen = offers.filter((one) => !one.kitPieces || kits.includes(one));
+    const savings = applyBestRivals(lines, rows, chosen);
+    return { kits, savings, total: totalWith(savings) };
+  }
+  let mixes = [mixOf([])];
+  for (const kit of offers.filter((one) => one.kitPieces)) {
+    const wider = mixes.map(({ kits }) => mixOf([...kits, kit]));
+    mixes = [...wider, ...mixes].sort((one, other) => Number(one.total - other.total)).slice(0, MAX_KIT_MIXES);
+  }
+  return mixes[0];
 }
 
 /**
@@ -445,7 +480,15 @@ function apply(lines, untouched, offers) {
   }
 
   for (const offer of offersOfKind("each", "group").sort((one, other) => other.kitPieces - one.kitPieces)) {
-    deductShares(offer, (offer.promotion.kind === "each" ? saveOnEach : saveOnGroups)(offer, rows));
+    const before = rows.map(({ unused, left }) => ({ unused, left }));
+    const found = (offer.promotion.kind === "each" ? saveOnEach : saveOnGroups)(offer, rows);
+    deductShares(offer, found);
+    for (const [place, row] of rows.entries()) {
+      if (found.amount && found.weights.has(row)) {
+        const { unused, left } = before[place];
+        row.reduced = [...row.reduced, { units: unused - row.unused, saved: left - row.left }];
+      }
+    }
   }
   const tiers = offersOfKind("tiers");
   const best = findBestTiers(tiers, rows);

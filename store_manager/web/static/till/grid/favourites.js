@@ -69,8 +69,12 @@ export function useArrangement(till, shelf) {
       const tiles = saved.map((id) => shelf.tileOf(id));
       replaced.current = saved.join();
       // The gaps of retired products close now. A copy that is still loading can't tell which these are.
-      const isKept = (/** @type {Tile} */ tile) => tile.products.length > 0 || !till.copy.hasAllProducts;
-      setIds(saved.filter((_, index) => isKept(tiles[index]) && tiles.indexOf(tiles[index]) === index));
+      // A kit has no tile while it is paused, planned or sold elsewhere.
+      const isKept = (/** @type {string} */ id, /** @type {Tile} */ tile) =>
+        tile.products.length > 0 ||
+        !till.copy.hasAllProducts ||
+        till.promotions.all.some((one) => one.promotion_id === id);
+      setIds(saved.filter((id, index) => isKept(id, tiles[index]) && tiles.indexOf(tiles[index]) === index));
     },
     close() {
       setIds(null);

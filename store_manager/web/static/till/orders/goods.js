@@ -25,7 +25,6 @@ import { texts } from "../../ui/texts.js";
 import { describeBalances } from "../balances.js";
 import { customerOf, nameWithGroup } from "../basket/basket.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
-import { KitFigures } from "../basket/kit-figures.js";
 import { Rewards } from "../basket/rewards.js";
 import { nameOf } from "../catalogue.js";
 import { refresh } from "../checkout.js";
@@ -358,7 +357,6 @@ export function UnlistedReturn({ till }) {
               },
               h("p", { class: "soft" }, t("unlisted_text")),
               drawCart(till, cart, "scan_returned"),
-              h(KitFigures, { till, cart }),
               h(Rewards, { till, cart }),
               till.may("list_users") && h("div", { class: "buttons" }, customerButton),
               h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
