@@ -103,6 +103,17 @@ def is_active_for(folder: Path) -> bool:
     return _find_folder() == folder and _ask("is-active", "--quiet", NAME)
 
 
+def list_units(folder: Path) -> list[str]:
+    """Return the installed units that were written for the shop of this folder, in the order in which they stop."""
+    service = _read_installed()
+    is_own = service.startswith(FIRST_LINE) and _find_folder() == folder
+    names = [NAME] if is_own else []
+    # The inhibitor names no folder. It belongs to the service, or to nobody once that is gone.
+    if (is_own or not service) and _read_installed(INHIBITOR).startswith(_INHIBITOR_UNIT.splitlines()[0]):
+        names.append(INHIBITOR)
+    return names
+
+
 def write(unit: str, output: Path) -> None:
     """Write the unit into a file, but never over a unit of another program. Raises DeploymentInvalid."""
     try:
