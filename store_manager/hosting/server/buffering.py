@@ -195,7 +195,7 @@ def take_turns(
         queue = probes if path in PROBES else requests
         if not queue.take(is_urgent=bool(FINISHES_ORDER.fullmatch(f"{environ.get('REQUEST_METHOD')} {path}"))):
             return refuse(environ, start_response)  # type: ignore[no-any-return]
-        sockets.in_progress[threading.get_ident()] = environ.get("REMOTE_ADDR", ""), time.monotonic()
+        sockets.in_progress[threading.get_native_id()] = environ.get("REMOTE_ADDR", ""), time.monotonic()
         try:
             body = app(environ, start_response)
             if isinstance(body, list) or IS_STREAMED in environ:
@@ -203,7 +203,7 @@ def take_turns(
             with closing(body):
                 return list(body)  # granian sends a list in one piece, which costs less than an iterator
         finally:
-            del sockets.in_progress[threading.get_ident()]
+            del sockets.in_progress[threading.get_native_id()]
             queue.give_back()
 
     return respond

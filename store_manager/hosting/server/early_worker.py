@@ -15,32 +15,33 @@ from contextlib import closing, contextmanager
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
+from store_manager.hosting.server.channels import Channel
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from multiprocessing.connection import Connection
-    from multiprocessing.queues import SimpleQueue
 
     from store_manager.settings import Settings
 
 
 class EarlyWorker:
-    """The waiting process. A queue can only be inherited, so the server must use these `refusals`."""
+    """The waiting process. A channel can only be inherited, so the server must use this `channel`."""
 
     def __init__(self) -> None:
         context = multiprocessing.get_context("spawn")
-        self.refusals: SimpleQueue[str] = context.SimpleQueue()
+        self.channel = Channel()
         reader, self._writer = context.Pipe(duplex=False)
         with closing(reader):
-            self.process = context.Process(target=_await_task, args=(reader, self.refusals), name="granian-worker")
+            self.process = context.Process(target=_await_task, args=(reader, self.channel), name="granian-worker")
             self.process.start()
 
     def assign(self, target: Callable[..., None], arguments: tuple[Any, ...]) -> bool:
         """Let it call `target`, with the present environment. Return False if it has a task already, or has ended."""
-        refusals, task = self.refusals, io.BytesIO()
+        channel, task = self.channel, io.BytesIO()
 
         class Pickler(pickle.Pickler):
             def persistent_id(self, value: object) -> str | None:
-                return "refusals" if value is refusals else None
+                return "channel" if value is channel else None
 
         Pickler(task).dump((dict(os.environ), target, arguments))
         try:
@@ -70,10 +71,10 @@ def started(settings: Settings) -> Iterator[EarlyWorker | None]:
         yield None
 
 
-def _await_task(reader: Connection, refusals: SimpleQueue[str]) -> None:
+def _await_task(reader: Connection, channel: Channel) -> None:
     class Unpickler(pickle.Unpickler):
         def persistent_load(self, _name: object) -> object:
-            return refusals
+            return channel
 
     os.setpgrp()  # Ctrl-C reaches only the main process
     gc.disable()  # imports make many objects, and hardly any garbage

@@ -26,12 +26,12 @@ from granian.log import LogLevels
 
 from store_manager import logs
 from store_manager.errors import SettingError, StoreError
-from store_manager.hosting.server import buffering, memory, sockets
+from store_manager.hosting.server import buffering, freezes, memory, sockets
+from store_manager.hosting.server.channels import Channel
 from store_manager.hosting.server.workers import PersistentServer, heed_only_first_signal
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from multiprocessing.queues import SimpleQueue
 
     from flask import Flask
 
@@ -99,13 +99,14 @@ def serve(
         if settings.store_address:
             server.on_startup(partial(server.watch_certificate, Path(settings.http_tls_cert)))
         server.on_startup(partial(_end_with_terminal, signal.getsignal(signal.SIGHUP)))
-        refusals: SimpleQueue[str] = early_worker.refusals if early_worker else multiprocessing.SimpleQueue()
+        channel = early_worker.channel if early_worker else Channel()
+        server.freeze_watch = freezes.Watch(channel)
         modes: dict[str, Any] = {"has_database": has_database, "has_jobs": has_jobs}
         load_app = _load_app if all(modes.values()) else partial(_load_app, **modes)
-        load = partial(_load_worker, load_app, settings, refusals, logs.muted_warnings)
+        load = partial(_load_worker, load_app, settings, channel, logs.muted_warnings)
         server.serve(target_loader=load, wrap_loader=False)
-    if not refusals.empty():
-        raise SettingError(refusals.get())
+    if refusal := channel.find_refusal():
+        raise SettingError(refusal)
     log.info("stopped")
 
 
@@ -162,17 +163,18 @@ def _explain(error: OSError) -> str:
 
 
 def _load_worker(
-    load_app: Callable[[Settings], Flask], settings: Settings, refusals: SimpleQueue[str], muted_warnings: set[str]
+    load_app: Callable[[Settings], Flask], settings: Settings, channel: Channel, muted_warnings: set[str]
 ) -> buffering.App:
     """Return what granian calls for each request of a worker process.
 
     If the settings do not fit the data, the main process gets the reason, and ends with all its workers.
     """
     logs.muted_warnings.update(muted_warnings)
+    freezes.start_pulse(channel, settings.http_threads)
     try:
         app = load_app(settings)
     except SettingError as error:
-        refusals.put(error.message)
+        channel.send_refusal(error.message)
         os.kill(os.getppid(), signal.SIGTERM)
         signal.pause()
         raise
@@ -201,6 +203,7 @@ def _load_app(settings: Settings, *, has_database: bool = True, has_jobs: bool =
     exit_with_parent(settings)
     app = create_app(settings, connects=has_database, has_jobs=has_jobs)
     memory.tune_garbage_collector()
+    memory.return_free_memory()
     return app
 
 

@@ -32,7 +32,7 @@ _LISTEN = "0A"
 """The state of a listening socket in `/proc/net/tcp`."""
 
 in_progress: dict[int, tuple[str, float]] = {}
-"""By thread: the address of the client whose complete request it is handling, and since when."""
+"""By the system's id of a thread: the address of the client whose complete request it is handling, and since when."""
 
 
 def cut_off_silent_clients(port: int, timeout_s: float) -> None:

@@ -1,4 +1,4 @@
-"""Keeps the service's worker processes running, however often one dies, and lets any signal end them."""
+"""Keeps the service's worker processes running, however often one dies or freezes, and lets any signal end them."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from store_manager.hosting.server.early_worker import EarlyWorker
+    from store_manager.hosting.server.freezes import Watch
 
 FIRST_PAUSE_S = 1.0
 MAX_PAUSE_S = 30.0
@@ -26,6 +27,9 @@ STEADY_S = 60.0
 """After how long a new worker counts as one that works."""
 
 POLL_S = 0.1
+POLLS_PER_LOOK = 10
+"""The main loop looks for frozen workers about once a second."""
+
 CERTIFICATE_CHECK_S = 1.0
 
 log = structlog.get_logger(__name__)
@@ -37,8 +41,9 @@ class _Wakeup:
     A handler runs in the main thread, between any two lines. If that thread holds the event's lock, both wait forever.
     """
 
-    def __init__(self, is_ending: Callable[[], bool]) -> None:
+    def __init__(self, is_ending: Callable[[], bool], look: Callable[[], None]) -> None:
         self._is_ending = is_ending
+        self._look = look
         self._is_set = False
 
     def set(self) -> None:
@@ -48,8 +53,12 @@ class _Wakeup:
         self._is_set = False
 
     def wait(self) -> None:
+        polls = 0
         while not (self._is_set or self._is_ending()):  # a signal just before `clear` must not be lost
             time.sleep(POLL_S)
+            polls += 1
+            if polls % POLLS_PER_LOOK == 0:
+                self._look()
 
 
 def heed_only_first_signal() -> None:
@@ -73,12 +82,26 @@ class PersistentServer(MPServer):
     """
 
     early_worker: EarlyWorker | None = None
+    freeze_watch: Watch | None = None
     _pause_s = 0.0
     _started_s = -math.inf
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
-        self.main_loop_interrupt: Any = _Wakeup(lambda: self.interrupt_signal)
+        self.main_loop_interrupt: Any = _Wakeup(lambda: self.interrupt_signal, self._kill_frozen_workers)
+        self._frozen: set[int] = set()
+
+    def _kill_frozen_workers(self) -> None:
+        """Kill them, so that the main loop replaces them. That loop never calls this while it lets a worker drain."""
+        if self.freeze_watch is None or self.interrupt_signal:
+            return
+        workers: dict[int, Any] = {worker.inner.pid: worker for worker in self.wrks}
+        for pid in self.freeze_watch.look(workers):
+            log.error("worker_frozen", message="A worker process did not respond, so another one replaces it.", pid=pid)
+            workers[pid].kill()
+            self._frozen.add(workers[pid].idx)
+            self.interrupt_children.append(workers[pid].idx)
+            self.main_loop_interrupt.set()
 
     def signal_handler_interrupt(self, *received: Any) -> None:
         """End the service. A worker may get the same signal and end first, which granian would count as a failure."""
@@ -134,7 +157,9 @@ class PersistentServer(MPServer):
     def _respawn_workers(self, workers: list[int], spawn_target: Any, target_loader: Any, delay: float = 0) -> None:
         is_steady = time.monotonic() - self._started_s > STEADY_S
         self._pause_s = 0.0 if is_steady else min(max(2 * self._pause_s, FIRST_PAUSE_S), MAX_PAUSE_S)
-        log.error("worker_died", workers=len(workers), pause_s=self._pause_s)
+        if dead := set(workers) - self._frozen:
+            log.error("worker_died", workers=len(dead), pause_s=self._pause_s)
+        self._frozen.clear()
         end_s = time.monotonic() + self._pause_s
         while time.monotonic() < end_s and not self.interrupt_signal:
             time.sleep(POLL_S)

@@ -102,9 +102,9 @@ def test_it_gets_the_environment_of_the_moment_and_can_refuse(monkeypatch):
     with closing(early_worker.EarlyWorker()) as worker:
         monkeypatch.delenv("ENDED")
         monkeypatch.setenv("BEGUN", "alarm")
-        code = "import os; refusals.put([os.getenv('ENDED'), os.getenv('BEGUN')])"
-        assert worker.assign(exec, (code, {"refusals": worker.refusals}))
-        assert worker.refusals.get() == [None, "alarm"]
+        code = "import os; channel.send_refusal(str([os.getenv('ENDED'), os.getenv('BEGUN')]))"
+        assert worker.assign(exec, (code, {"channel": worker.channel}))
+        assert until(worker.channel.find_refusal) == "[None, 'alarm']"
 
 
 def test_several_workers_start_late_so_that_they_share_their_metrics():

@@ -1,8 +1,11 @@
-"""The garbage collector's settings."""
+"""The settings of the garbage collector and of the allocator."""
 
 from __future__ import annotations
 
 import gc
+import platform
+import subprocess
+import sys
 
 import pytest
 
@@ -19,3 +22,29 @@ def test_existing_objects_are_excluded_from_later_collections() -> None:
     finally:
         gc.unfreeze()
         gc.set_threshold(*thresholds)
+
+
+READ_SEGMENTS = """
+import psutil
+from store_manager.hosting.server import memory
+
+def measure_mb():
+    return psutil.Process().memory_info().rss // 2**20
+
+memory.return_large_blocks()
+before_mb = measure_mb()
+for _ in range(3):
+    segment = b"x" * 16 * 2**20
+    del segment
+print(measure_mb() - before_mb)
+rows = [b"x" * 2000 + bytes(1) * number for number in range(4000)]
+del rows[:-1]  # the last one keeps the heap from shrinking
+memory.return_free_memory()
+print(measure_mb() - before_mb)
+"""
+
+
+@pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="needs glibc")
+def test_what_a_start_has_freed_goes_back_to_the_system() -> None:
+    kept_mb = subprocess.check_output([sys.executable, "-c", READ_SEGMENTS]).split()
+    assert [int(size) < 4 for size in kept_mb] == [True, True]  # each step has used 16 MB
