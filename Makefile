@@ -101,7 +101,7 @@ bench-http: $(INSTALLED)  ## Measure the CPU time of each call, beside two small
 	@$(BIN)/python -m benchmarks.http_cost $(ARGS)
 
 .PHONY: bench-peers
-bench-peers: $(INSTALLED) $(PEERS)/python/.installed $(PEERS)/vendure/.installed  ## Measure the store beside version 1.3.0, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
+bench-peers: $(INSTALLED) $(if $(filter --stores-only,$(ARGS)),,$(PEERS)/python/.installed $(PEERS)/vendure/.installed)  ## Measure the store beside version 1.4.0, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
 	@$(BIN)/python -m benchmarks.comparison $(ARGS)
 
 .PHONY: bench-scale

@@ -1,7 +1,8 @@
-"""The store beside version 1.3.0, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
+"""The store beside version 1.4.0, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
 
     make bench-peers                    all of it, in about a quarter of an hour
     make bench-peers ARGS=--short       only tries the steps; the figures mean nothing
+    make bench-peers ARGS="--stores-only --rounds 1"    the two versions alone: enough for their memory
 
 Each shop has one server process, and a database that flushes to disk before it responds. Each store is
 started by its own `store-manager run`, with its own node. Both first sell for a minute, so that Java has compiled its
@@ -56,7 +57,7 @@ if TYPE_CHECKING:
     from benchmarks.shops.base import Shop
     from benchmarks.shops.tills import Till
 
-LAST_RELEASE = "a6b444c3"
+LAST_RELEASE = "6ec018a6"
 NETWORK, OTHER_NETWORK = "127.0.11", "127.0.13"
 PORTS = range(5171, 5177)
 LINES = 3
@@ -172,16 +173,18 @@ async def measure_lists(shops: list[Shop], rounds: int, share: float) -> Results
     return results
 
 
-def measure_starts(stores: list[Installation], rounds: int) -> dict[str, list[float]]:
-    """Return the seconds that each store needs until it is ready, in each round."""
-    starts_s = defaultdict(list)
+def measure_starts(stores: list[Installation], rounds: int) -> tuple[dict[str, list[float]], dict[str, list[float]]]:
+    """Return the seconds that each store needs until it is ready, and its server's MB then, in each round."""
+    starts_s, started_mb = defaultdict(list), defaultdict(list)
     for store in stores:
         store.stop()
     for number in range(rounds):
         for store in reversed(stores) if number % 2 else stores:
             starts_s[store.name].append(round(store.start(), 1))
+            server, _ = list_processes(store.find_shop())
+            started_mb[store.name].append(round(memory_mb(server), 1))
             store.stop()
-    return starts_s
+    return starts_s, started_mb
 
 
 async def measure(shops: list[Shop], rounds: int, share: float) -> Results:
@@ -222,12 +225,14 @@ def main(against: str, rounds: int, path: str | None, *, short: bool, stores_onl
             stores, shops = start_shops(stack, against, with_others=not stores_only)
             results = asyncio.run(measure(shops, rounds, share))
             memory = {shop.name: [round(memory_mb(part)) for part in list_processes(shop)] for shop in shops}
-            starts_s = measure_starts(stores, min(rounds, MAX_STARTS))
-            click.echo(comparison_reports.describe(results, memory, starts_s))
+            starts_s, started_mb = measure_starts(stores, min(rounds, MAX_STARTS))
+            click.echo(comparison_reports.describe(results, memory, starts_s, started_mb))
     except StoreError as error:
         raise click.ClickException(error.message) from error
     if path:
-        harness.write_json(path, comparison_reports.list_rows(results), memory_mb=memory, starts_s=starts_s)
+        harness.write_json(
+            path, comparison_reports.list_rows(results), memory_mb=memory, starts_s=starts_s, started_mb=started_mb
+        )
 
 
 if __name__ == "__main__":

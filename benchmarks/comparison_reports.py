@@ -27,11 +27,16 @@ MAX_OTHER_CORES = 0.25
 """If other processes use more, the machine was not quiet."""
 
 
-def describe(results: Results, memory_mb: dict[str, list[int]], starts_s: dict[str, list[float]]) -> str:
+def describe(
+    results: Results,
+    memory_mb: dict[str, list[int]],
+    starts_s: dict[str, list[float]],
+    started_mb: dict[str, list[float]],
+) -> str:
     """Return all tables. The first shop is this store, the second the version that it is compared with."""
     names = list(memory_mb)
     memory = [(name, *map(str, sizes)) for name, sizes in memory_mb.items()]
-    starts = [(name, _format_spread(times)) for name, times in starts_s.items()]
+    starts = [(name, _format_spread(times), _format_spread(started_mb[name])) for name, times in starts_s.items()]
     used = [turn.used for turns in results.values() for turn in turns]
     other_cores = max(0.0, sum(one.others_s for one in used) / sum(one.wall_s for one in used))
     verdict = " THE MACHINE WAS NOT QUIET." if other_cores > MAX_OTHER_CORES else ""
@@ -40,7 +45,7 @@ def describe(results: Results, memory_mb: dict[str, list[int]], starts_s: dict[s
             describe_rates(results, names),
             _describe_costs(results, names),
             format_markdown(("memory at the end, MB", "server", "database"), memory),
-            format_markdown(("a start on these data", "seconds until ready"), starts),
+            format_markdown(("a start on these data", "seconds until ready", "the server's memory then, MB"), starts),
             f"Other processes, including the idle shops, used {other_cores:.2f} cores during the turns.{verdict}",
         ]
     )

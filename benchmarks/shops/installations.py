@@ -28,7 +28,8 @@ class Installation:
     def __init__(self, name: str, checkout: Path, home: Path, network: str, port: int) -> None:
         self.name, self._checkout, self._home = name, checkout, home
         (home / "jars").mkdir(parents=True)
-        for jar in jars.fetch(harness.LAB / "jars"):  # without the lab's archive of their classes
+        jars.fetch(harness.LAB / "jars")
+        for jar in (harness.LAB / "jars").glob("*.jar"):  # also another version's, but no archive of their classes
             (home / "jars" / jar.name).symlink_to(jar.resolve())
         variables = {"LAB_HOME": str(home), "LAB_NETWORK": network, "CASSANDRA_HOSTS": ""}
         code = checkouts.cli_of(checkout, f"os.environ.update({variables!r})\n{CLI}")
@@ -58,6 +59,11 @@ class Installation:
         headers = store.create_key(own, checkouts.cli_of(self._checkout))
         self.stop()
         self.start()
-        shop = store.Store(self.name, own.http_port, self._run.tree()[0], cluster.process(cluster.node(1)))
+        shop = self.find_shop()
         shop.headers = headers
         return shop
+
+    def find_shop(self) -> store.Store:
+        """Return the running store with its present processes, and without a key."""
+        cluster = LocalCluster.load(self._home, "store-1")
+        return store.Store(self.name, self._settings.http_port, self._run.tree()[0], cluster.process(cluster.node(1)))
