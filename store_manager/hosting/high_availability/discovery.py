@@ -42,9 +42,6 @@ _SIGNATURE = ec.ECDSA(hashes.SHA256())
 @contextmanager
 def stopping_if_superseded(settings: Settings, end_store: Callable[[], None]) -> Iterator[None]:
     """End the store of a single machine when a newer generation announces itself. Raises DeploymentInvalid."""
-    if not settings.store_address:
-        yield
-        return
     _require_not_superseded()
     try:
         with Discovery(settings, None, end_store).watching():

@@ -6,6 +6,8 @@
 | `LocalNodes`      | several nodes on this machine             | this machine                                  |
 | `SingleMachine`   | one node on this machine                  | this machine, which also guards its clock     |
 | `MemberMachine`   | one node here, and one on two other ones  | the leading machine, once the data are shared |
+
+What only some shops need is imported late, to save memory. `upgrade.trial_run` must import each such module.
 """
 
 from __future__ import annotations
@@ -18,10 +20,10 @@ import click
 
 from store_manager import logs, machine_files
 from store_manager.hosting.errors import DeploymentInvalid
-from store_manager.hosting.high_availability import discovery, member_state
+from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network import presence
 from store_manager.hosting.node.errors import MachineStopped
-from store_manager.hosting.run import clock_guard, local_nodes, member_node
+from store_manager.hosting.run import clock_guard, local_nodes
 from store_manager.maintenance.cluster import replication
 from store_manager.schema.errors import MigrationChanged, NodeAway
 from store_manager.services.indexes import legacy_search
@@ -159,6 +161,11 @@ class LocalNodes(Deployment):
     @contextmanager
     def monitoring(self, settings: Settings) -> Iterator[Settings]:
         """Announce the shop's generation, so that older ones stop. Stop for a newer one."""
+        if not settings.store_address:
+            yield settings
+            return
+        from store_manager.hosting.high_availability import discovery  # noqa: PLC0415 - see above
+
         with (
             discovery.stopping_if_superseded(settings, local_nodes.end_store),
             presence.on_network(settings) as reachable,
@@ -272,6 +279,9 @@ class MemberMachine(SingleMachine):
     @contextmanager
     def monitoring(self, settings: Settings) -> Iterator[Settings]:
         """Watch the clock, and exchange heartbeats with the other machines."""
+        from store_manager.hosting.high_availability import discovery  # noqa: PLC0415 - see above
+        from store_manager.hosting.run import member_node  # noqa: PLC0415
+
         discovery.follow_resumed_partner(settings)
         with (
             clock_guard.watched(settings, is_member=True) as self._watch,
@@ -289,6 +299,8 @@ class MemberMachine(SingleMachine):
 
     def running_nodes(self, settings: Settings) -> AbstractContextManager[Settings]:
         """Start this machine's node when its turn has come."""
+        from store_manager.hosting.run import member_node  # noqa: PLC0415 - see above
+
         return member_node.running(self._heartbeat, settings)
 
     def is_only_server(self) -> bool:

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import multiprocessing
 import signal
+import sys
 import time
 from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
@@ -43,6 +45,8 @@ class StandIn:
         """Run the store until it ends for another reason than its node. It must call `make_way` before it serves."""
         try:
             while error := _attempt(run_store):
+                if not Path(sys.executable).exists():  # the folder was moved or deleted, so no attempt can succeed
+                    raise error
                 if isinstance(error, StartAgain):
                     click.echo(f"{error.message} Its node starts again.", err=True)
                     time.sleep(1)

@@ -7,6 +7,7 @@ import sys
 import threading
 import time
 from contextlib import ExitStack, closing
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
@@ -21,7 +22,7 @@ from store_manager.hosting.run import (
     scheduled_audits,
     scheduled_backups,
 )
-from store_manager.hosting.server import early_worker
+from store_manager.hosting.server import early_worker, memory
 from store_manager.hosting.server import main as server
 from store_manager.hosting.system import restore_sheet, systemd, version_switch
 from store_manager.maintenance.backups import files, restore_dialog, restoring, saving
@@ -36,8 +37,6 @@ from store_manager.settings import Settings, load
 from store_manager.utils.progress import console, showing_steps
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from store_manager.hosting.run.deployments import Deployment
     from store_manager.maintenance.backups.targets import Target
 
@@ -60,6 +59,7 @@ def run(
     keep_keys: bool = False,
 ) -> None:
     """Start the nodes, restore the backup at `address` if there is one, and serve until the store is stopped."""
+    memory.return_large_blocks()
     address = None if os.environ.get(IS_RESTORED) else address
     deployment = deployments.choose(nodes)
     if address:
@@ -69,6 +69,8 @@ def run(
     parent_watch.hang_up_with_terminal()
     is_on_terminal = sys.stderr.isatty()
     settings = load(log_format="console", log_level="WARNING") if is_on_terminal else load()
+    if renewal := systemd.advise_renewal(Path.cwd(), settings):
+        click.echo(f"Warning: {renewal}", err=True)
     # These can fail, so they come before the nodes, which take long to start.
     settings.check_certificate()
     server.find_address(settings.http_host, settings.http_port)
@@ -122,6 +124,7 @@ def _serve(
     if sys.stderr.isatty():
         logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
     link = owner_links.create_if_needed(settings) if _may_show_link(settings) else None
+    memory.return_free_memory()
     stand_in.make_way()
     threading.Thread(target=_announce, args=(deployment, settings, link), daemon=True).start()
     with (

@@ -60,10 +60,12 @@ class Store:
         is_older = has_started and record.stat().st_mtime < machine_files.ENV_FILE.path.stat().st_mtime
         return not is_older and presence.is_ready(load())
 
-    def start(self) -> None:
+    def start(self, *, renews_unit: bool) -> None:
         """Return when the store is ready with the present settings. Raises ClickException and DeploymentInvalid."""
         if self.is_up_to_date():
             if systemd.is_active_for(Path.cwd()):
+                if renews_unit and systemd.is_outdated(Path.cwd()):
+                    self._renew_unit()
                 _keep_awake()
             else:
                 click.echo("The store runs in another terminal. To install its unit, stop it and run the setup again.")
@@ -83,6 +85,21 @@ class Store:
             with showing_steps("Starting the store"):
                 self._await_ready()
             click.echo("The store runs, and starts with this machine. `journalctl -u store-manager` shows its log.")
+
+    def _renew_unit(self) -> None:
+        restarts = not member_state.is_shared()  # the other machines may need this one now
+        if restarts:
+            click.echo("The store restarts with a renewed systemd unit. Tills sell offline meanwhile.")
+        try:
+            systemd.renew(Path.cwd(), restarts=restarts)
+        except DeploymentInvalid as error:
+            click.echo(f"The systemd unit was not renewed, because {error.message}.")
+            return
+        if restarts:
+            with showing_steps("Starting the store"):
+                self._await_ready()
+        else:
+            click.echo("The systemd unit is renewed. It takes effect after `store-manager restart`.")
 
     def _start_unit(self) -> None:
         if not local_nodes.are_used():
@@ -156,11 +173,11 @@ def comes_back(settings: Settings, timeout_s: float = START_TIMEOUT_S) -> bool:
 
 
 @contextmanager
-def started(nodes: int) -> Iterator[Store]:
+def started(nodes: int, *, renews_unit: bool = True) -> Iterator[Store]:
     """Yield the store when it is ready. If it runs in this terminal, the block ends only with the store."""
     store = Store(nodes)
     try:
-        store.start()
+        store.start(renews_unit=renews_unit)
         if not systemd.is_inhibitor_active():
             click.echo("This machine may fall asleep, and the tills are then offline. Turn off its automatic suspend.")
         yield store

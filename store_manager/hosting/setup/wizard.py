@@ -153,7 +153,7 @@ class _Wizard:
             restore_sheet.write(env_edits.preview(before, values), backups.secret_key)
         settings = _save(before, values) if values else before
         if self.autostart or launcher.Store(self.nodes).is_up_to_date():
-            _start(self.questions, settings, self.nodes, backups)
+            _start(self.questions, settings, self.nodes, backups, renews_unit=self.autostart)
             return
         backup_step.hand_over_sheet(self.questions)
         advice = "Restart the store to use it" if is_running else f"{_name_run_commands(self.nodes)} starts the store"
@@ -175,8 +175,10 @@ def _require_owner_on_linux() -> None:
         raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
 
 
-def _start(questions: Questions, settings: Settings, nodes: int, choice: backup_step.Choice | None) -> None:
-    with launcher.started(nodes) as store:
+def _start(
+    questions: Questions, settings: Settings, nodes: int, choice: backup_step.Choice | None, *, renews_unit: bool
+) -> None:
+    with launcher.started(nodes, renews_unit=renews_unit) as store:
         if choice is None or backup_step.try_backup(store.settings, choice):
             backup_step.hand_over_sheet(questions)
         if presence.is_ready(settings):  # else this machine still waits for the shop's data

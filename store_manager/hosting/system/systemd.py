@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import os
+import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from store_manager import machine_files
 from store_manager.hosting.errors import DeploymentInvalid
+
+if TYPE_CHECKING:
+    from store_manager.settings import Settings
 
 UNITS = Path("/etc/systemd/system")
 NAME = "store-manager.service"
@@ -26,6 +31,7 @@ Description=Store Manager
 Wants=network-online.target
 After=network-online.target time-sync.target
 RequiresMountsFor={mounts}
+ConditionPathExists={program}
 StartLimitIntervalSec=0
 
 [Service]
@@ -35,17 +41,32 @@ Environment={environment}
 ExecStart={command}
 Restart=always
 RestartSec=15
+# These statuses mean that the folder or the program is gone.
+RestartPreventExitStatus=127 200 203
 SuccessExitStatus=143
 # The store stops its nodes after its last request, and restarts a node that the kernel has killed.
 KillMode=mixed
 OOMPolicy=continue
 LimitNOFILE=100000
 AmbientCapabilities=CAP_NET_BIND_SERVICE
+# Nothing here hides or protects a path, because backups may go to any disk. Java needs memory that it can both write
+# and execute, and multicast DNS lists the interfaces by netlink.
 NoNewPrivileges=yes
+CapabilityBoundingSet={capabilities}
+LockPersonality=yes
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+SystemCallArchitectures=native
+SystemCallErrorNumber=EPERM
+SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @raw-io @reboot @swap
 
 [Install]
 WantedBy=multi-user.target
 """
+
+_FIXED_LINES = frozenset(line for line in _UNIT.splitlines() if line and not line.startswith("#") and "{" not in line)
+"""What every unit of this version has. An installed unit that lacks one of these lines is outdated."""
 
 _INHIBITOR_UNIT = f"""\
 # Written by `store-manager setup`.
@@ -84,13 +105,63 @@ def describe(folder: Path, home: Path, nodes: int) -> str:
     start = _quote(program) if is_plain else f"/usr/bin/env {_quote(program.replace('$', '$$'))}"
     chosen = {name: os.environ[name] for name in ("LAB_NETWORK", "LAB_CASSANDRA") if os.environ.get(name)}
     environment = {machine_files.HOME_VARIABLE: home, **chosen, NO_LINK: 1}
-    return FIRST_LINE + _UNIT.format(
+    return _fill_in(
+        folder,
         mounts=f"{_quote(str(folder))} {_quote(str(home))}",
-        user=(home if home.exists() else folder).stat().st_uid,
-        folder=str(folder).replace("%", "%%") + "/",  # systemd would drop a space at the end
+        user=str((home if home.exists() else folder).stat().st_uid),
         environment=" ".join(_quote(f"{name}={value}") for name, value in environment.items()),
         command=f"{start} run --nodes {nodes}",
     )
+
+
+def _fill_in(folder: Path, *, mounts: str, user: str, environment: str, command: str) -> str:
+    is_root = user in ("", "0", "root")
+    return FIRST_LINE + _UNIT.format(
+        mounts=mounts,
+        program=find_program().replace("%", "%%"),
+        user=user,
+        folder=str(folder).replace("%", "%%") + "/",  # systemd would drop a space at the end
+        environment=environment,
+        command=command,
+        # Root keeps all of them (~), because it needs some to write into the folders of other users.
+        capabilities="~" if is_root else "CAP_NET_BIND_SERVICE",
+    )
+
+
+def is_outdated(folder: Path) -> bool:
+    """Tell whether the shop of this folder has a unit that an older version wrote."""
+    return NAME in list_units(folder) and not _FIXED_LINES.issubset(_read_installed().splitlines())
+
+
+def advise_renewal(folder: Path, settings: Settings) -> str | None:
+    """Return what the owner has to do, if the unit of this folder's shop is outdated."""
+    if not is_outdated(folder):
+        return None
+    # The setup would give any other shop a new address.
+    step = "`make setup`" if settings.store_address else f"`sudo {shlex.quote(find_program())} autostart`"
+    return f"The store's systemd unit is from an older version. Run {step} again to renew it."
+
+
+def renew(folder: Path, *, restarts: bool) -> None:
+    """Rewrite the installed unit, which takes effect when the store starts again. Raises DeploymentInvalid.
+
+    Its user, variables and command stay, because this terminal may have other ones.
+    """
+    own_lines = [line for line in _read_installed().splitlines() if line not in _FIXED_LINES]
+
+    def read(name: str) -> str:
+        return " ".join(line.partition("=")[2] for line in own_lines if line.startswith(f"{name}="))
+
+    unit = _fill_in(
+        folder,
+        mounts=read("RequiresMountsFor"),
+        user=read("User"),
+        environment=read("Environment"),
+        command=read("ExecStart"),
+    )
+    _load(NAME, unit)
+    if restarts:
+        _administer("systemctl", "restart", NAME)
 
 
 def _quote(text: str) -> str:
@@ -147,12 +218,16 @@ def is_inhibitor_active() -> bool:
     return _ask("is-active", "--quiet", INHIBITOR)
 
 
-def _enable_and_restart(name: str, unit: str) -> None:
+def _load(name: str, unit: str) -> None:
     if _read_installed(name) != unit:
         with tempfile.NamedTemporaryFile("wb", buffering=0) as file:
             file.write(unit.encode())
             _administer("install", "--mode=644", file.name, str(UNITS / name))
     _administer("systemctl", "daemon-reload")
+
+
+def _enable_and_restart(name: str, unit: str) -> None:
+    _load(name, unit)
     _administer("systemctl", "enable", "--quiet", name)
     _administer("systemctl", "restart", name)
 

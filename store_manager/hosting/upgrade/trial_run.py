@@ -17,17 +17,20 @@ from multiprocessing.pool import ThreadPool
 from pathlib import Path
 from uuid import uuid4
 
+import click
 import obstore.store  # noqa: F401 - a start imports it late
 import requests
 
 from store_manager import logs, machine_files, readiness
 from store_manager.database import connections
 from store_manager.errors import StoreError
+from store_manager.hosting.high_availability import discovery, member_state  # noqa: F401 - a start imports it late
 from store_manager.hosting.network import first_page_server, mdns, shop_certificates  # noqa: F401 - a start imports them late
 from store_manager.hosting.node import jars, parent_watch
-from store_manager.hosting.run import local_nodes, scheduled_backups, startup
+from store_manager.hosting.run import local_nodes, member_node, scheduled_backups, startup  # noqa: F401 - a start imports it late
 from store_manager.hosting.run.deployments import LocalNodes
 from store_manager.hosting.server import main as server
+from store_manager.hosting.system import systemd
 from store_manager.hosting.upgrade.self_upgrade import CHECKOUT
 from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod, Severity
@@ -45,6 +48,8 @@ def download() -> None:
     """Fetch the jars of this version. Those of the present version stay."""
     for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
         jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release))
+    if member_state.exists():  # one of several machines gets no check
+        _mention_outdated_unit()
 
 
 def check() -> None:
@@ -72,6 +77,13 @@ def check() -> None:
                 key = keys.create(uuid4().hex, OWNER).secret
             _serve_briefly(own, key)
     machine_files.TRIAL_FINDINGS.write(list(findings))
+    _mention_outdated_unit()
+
+
+def _mention_outdated_unit() -> None:
+    """Say it here, because the command that upgrades is the older version's, and can't know."""
+    if advice := systemd.advise_renewal(Path.cwd(), load()):
+        click.echo(f"For after the upgrade: {advice}")
 
 
 def _serve_briefly(settings: Settings, key: str) -> None:

@@ -45,6 +45,14 @@ def test_a_shop_says_why_and_starts_again_if_its_database_fails_during_the_start
     assert [(one.code, one.detail) for one in alarms.list_open(shop)] == [("DATABASE_STOPPED", "No answer")]
 
 
+def test_a_shop_whose_folder_is_gone_does_not_try_again(shop, monkeypatch, tmp_path):
+    monkeypatch.setattr(outage_server, "FIRST_PAUSE_S", 0)
+    monkeypatch.setattr(outage_server, "multiprocessing", Mock())
+    monkeypatch.setattr("sys.executable", str(tmp_path / "moved/.venv/bin/python"))
+    with pytest.raises(DatabaseUnavailable):
+        outage_server.StandIn(shop).keep_trying(Mock(side_effect=[DatabaseUnavailable("No answer"), None]))
+
+
 def test_an_alarm_is_mailed_once_also_if_the_store_restarts_or_the_fault_flickers(shop, inbox, clock):
     shop = replace(shop, **inbox.settings)
     for detail in ("Monday", "Tuesday"):

@@ -7,6 +7,7 @@ import ssl
 import subprocess
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
@@ -26,9 +27,11 @@ from store_manager.hosting.network import (
     root_certificate,
     shop_certificates,
 )
+from store_manager.hosting.run import startup
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import env_edits
 from store_manager.hosting.system import systemd as units
+from store_manager.hosting.upgrade import trial_run
 from store_manager.settings import Settings, load
 from store_manager.settings.env_files import EnvFile
 from store_manager.settings.names import NAMES
@@ -306,6 +309,86 @@ def test_systemd_accepts_the_inhibitor_which_the_store_only_wants():
     checked = subprocess.run(["systemd-analyze", "verify", unit], capture_output=True, text=True, check=False)
     assert (checked.returncode, checked.stderr) == (0, "")
     assert {"--what=sleep:handle-lid-switch", f"WantedBy={units.NAME}"} <= set(unit.read_text().split())
+
+
+UNIT_OF_1_4_0 = """\
+# Written by `store-manager autostart`.
+[Unit]
+Description=Store Manager
+Wants=network-online.target
+After=network-online.target time-sync.target
+RequiresMountsFor="{folder}" "/srv/100%% data"
+StartLimitIntervalSec=0
+
+[Service]
+User=1234
+WorkingDirectory={folder}/
+Environment="LAB_HOME=/srv/100%% data" "LAB_NETWORK=127.0.9" "LAB_NO_LINK=1"
+ExecStart="{folder}/.venv/bin/store-manager" run --nodes 1
+Restart=always
+RestartSec=15
+SuccessExitStatus=143
+KillMode=mixed
+OOMPolicy=continue
+LimitNOFILE=100000
+AmbientCapabilities=CAP_NET_BIND_SERVICE
+NoNewPrivileges=yes
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+@pytest.fixture
+def old_unit(folder, systemd):
+    """The unit of a running shop that version 1.4.0 has set up."""
+    set_up("--name", "Léa", "--yes")
+    assert (units.advise_renewal(folder, load()), len(systemd())) == (None, 8)
+    (units.UNITS / units.NAME).write_text(UNIT_OF_1_4_0.format(folder=folder))
+    return units.UNITS / units.NAME
+
+
+@pytest.mark.parametrize(("is_shared", "restart"), [(False, ["systemctl restart"]), (True, [])])
+def test_the_setup_renews_an_old_unit_and_changes_nothing_else(
+    folder, systemd, old_unit, monkeypatch, is_shared, restart
+):
+    monkeypatch.setattr(launcher.member_state, "is_shared", lambda: is_shared)
+    files, lines = read_files(folder), set(old_unit.read_text().splitlines())
+    for _ in range(2):
+        assert set_up("--yes").exit_code == 0
+        assert systemd()[8:] == ["install --mode=644", "systemctl daemon-reload", *restart]
+    assert lines | {"CapabilityBoundingSet=CAP_NET_BIND_SERVICE"} < set(old_unit.read_text().splitlines())
+    assert (read_files(folder), units.advise_renewal(folder, load())) == (files, None)
+
+
+@pytest.mark.usefixtures("old_unit")
+def test_an_old_unit_stays_without_autostart_or_without_root(folder):
+    assert set_up("--yes", "--no-autostart").exit_code == 0
+    (folder.parent / "bin/sudo").write_text("#!/bin/sh\nexit 1\n")
+    done = set_up("--yes")
+    assert (done.exit_code, "was not renewed" in done.output, units.is_outdated(folder)) == (0, True, True)
+
+
+def test_a_start_and_an_upgrade_say_how_an_old_unit_is_renewed(folder, old_unit, monkeypatch, capsys):
+    advice = "Run `make setup` again to renew it."
+    monkeypatch.setattr(startup.server, "find_address", Mock(side_effect=DeploymentInvalid("Enough.")))
+    assert advice in CliRunner().invoke(main, ["run"]).output
+    monkeypatch.setattr(trial_run.member_state, "exists", lambda: True)
+    for step in (trial_run.download, trial_run.check):
+        step()
+        assert advice in capsys.readouterr().out
+    assert " autostart` again" in units.advise_renewal(folder, Settings())
+    assert units.advise_renewal(folder.parent, load()) is None
+    old_unit.write_text(f"[Service]\nWorkingDirectory={folder}/\n")  # the operator's own
+    assert units.advise_renewal(folder, load()) is None
+
+
+def test_the_unit_leaves_every_path_writable_and_expects_nothing_that_1_4_0_lacks(folder):
+    lines = units.describe(folder, folder, 1).splitlines()
+    of_paths = ("Protect", "Private", "ReadOnly", "ReadWrite", "Inaccessible", "RestrictSUIDSGID", "DynamicUser")
+    assert not [line for line in lines if line.startswith((*of_paths, "Type=", "Watchdog", "MemoryDenyWriteExecute"))]
+    assert f"ConditionPathExists={units.find_program()}" in lines
+    assert "CapabilityBoundingSet=~" in units.describe(Path("/"), Path("/"), 1).splitlines(), "root writes anywhere"
 
 
 def test_the_unit_of_another_shop_stays(folder, systemd):
