@@ -37,6 +37,26 @@ run: $(RUNNABLE)  ## Start the store on a real Cassandra of its own (NODES=3 for
 setup: $(RUNNABLE)  ## Make this machine a shop's server, for its tablets (ARGS="--address 192.168.1.20")
 	@exec $(BIN)/store-manager setup $(ARGS)
 
+# These install nothing, so they work without a network, on a full disk, during an upgrade, and in a folder that was moved.
+CARE = test -x $(BIN)/store-manager || make --silent install; \
+  exec $(BIN)/python -c 'from store_manager.cli import main; main(prog_name="store-manager")' $@ $(ARGS)
+
+.PHONY: status
+status:  ## Say whether the shop sells, and what needs attention
+	@$(CARE)
+
+.PHONY: log
+log:  ## Show the shop's log (ARGS=--follow, --warnings or "--lines 500")
+	@$(CARE)
+
+.PHONY: restart
+restart:  ## Restart the store, and wait until the shop sells
+	@$(CARE)
+
+.PHONY: uninstall
+uninstall:  ## Stop the shop, and no longer start it at boot; its data stay
+	@$(CARE)
+
 .PHONY: upgrade
 upgrade:  ## Download the newest version, check it on a copy of the shop, and switch to it
 	@if test -e .upgrade/switch.py; then exec $(PYTHON) -I .upgrade/switch.py; fi; \

@@ -27,6 +27,15 @@ _LOOPBACK_OF = {"0.0.0.0": "127.0.0.1", "[::]": "[::1]"}  # noqa: S104 - to conn
 
 def is_ready(settings: Settings, timeout_s: float | None = None) -> bool:
     """Tell whether `/readyz` responds with success in time."""
+    try:
+        fetch(settings, timeout_s)
+    except (OSError, HTTPException):
+        return False
+    return True
+
+
+def fetch(settings: Settings, timeout_s: float | None = None) -> bytes:
+    """Return the body of `/readyz`. Raises HTTPException and OSError, which is an HTTPError for a status of failure."""
     timeout_s = settings.cassandra_probe_timeout_s + MARGIN_S if timeout_s is None else timeout_s
     url = settings.http_url
     for wildcard, loopback in _LOOPBACK_OF.items():
@@ -36,11 +45,8 @@ def is_ready(settings: Settings, timeout_s: float | None = None) -> bool:
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     # By default urllib asks the proxy of `http_proxy`, which can't reach this machine's loopback interface.
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-    try:
-        opener.open(f"{url}/readyz", timeout=timeout_s).close()
-    except (OSError, HTTPException):
-        return False
-    return True
+    with opener.open(f"{url}/readyz", timeout=timeout_s) as response:
+        return bytes(response.read())
 
 
 if __name__ == "__main__":

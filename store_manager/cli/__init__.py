@@ -26,7 +26,11 @@ if TYPE_CHECKING:
 COMMANDS: Mapping[str, tuple[str, str]] = {
     "run": ("run", "Start the store on this machine, with its own Cassandra."),
     "setup": ("setup", "Make this machine a shop's server, for its tablets."),
+    "status": ("care", "Say whether the shop sells, and what needs attention."),
+    "log": ("care", "Show the log of the shop's machine."),
+    "restart": ("care", "Restart the store, and wait until the shop sells."),
     "upgrade": ("upgrade", "Upgrade the shop of this folder to the newest version."),
+    "uninstall": ("care", "Stop the shop, and no longer start it at boot. Its data stay."),
     "reset": ("reset", "Remove all data of `run`."),
     "autostart": ("autostart", "Write a systemd unit that starts `run` at boot."),
     "serve": ("serve", "Serve the API on an existing Cassandra cluster."),
@@ -52,7 +56,11 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
 NEED_LAB = {
     "run",
     "setup",
+    "status",
+    "log",
+    "restart",
     "upgrade",
+    "uninstall",
     "reset",
     "autostart",
     "lab",

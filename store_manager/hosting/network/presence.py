@@ -109,10 +109,10 @@ def find_host(settings: Settings) -> str:
     return interfaces.LOOPBACK if settings.http_host == interfaces.EVERY_ADDRESS else settings.http_host
 
 
-def find_writes(settings: Settings) -> str | None:
+def find_writes(settings: Settings, timeout_s: float = PROBE_TIMEOUT_S) -> str | None:
     """Return which part of the rows this machine's server can write, or None if it does not respond."""
     with suppress(ValueError, TypeError):
-        return str(json.loads(_get(settings, "/readyz")[1]).get("writes"))
+        return str(json.loads(_get(settings, "/readyz", timeout_s)[1]).get("writes"))
     return None
 
 
@@ -125,13 +125,27 @@ def _get(settings: Settings, path: str, timeout_s: float = PROBE_TIMEOUT_S) -> t
     if not shop_certificates.has_root(settings):
         return 0, b""
     try:
-        root = machine_files.ROOT_CERTIFICATE.inside(shop_certificates.folder_of(settings))
-        context = ssl.create_default_context(cafile=root.path)
-        with closing(http.client.HTTPConnection(settings.store_address, settings.http_port)) as connection:
-            plain = socket.create_connection((find_host(settings), settings.http_port), timeout_s)
-            connection.sock = context.wrap_socket(plain, server_hostname=settings.store_address)
-            connection.request("GET", path, headers={logs.WATCH_HEADER: "1"})
-            response = connection.getresponse()
-            return response.status, response.read()
+        return _request(settings, path, timeout_s)
     except (OSError, http.client.HTTPException):
         return 0, b""
+
+
+def find_certificate_fault(settings: Settings, timeout_s: float) -> str | None:
+    """Return why a device with this machine's clock would refuse the certificate that the server shows, if so."""
+    with suppress(OSError, http.client.HTTPException):
+        try:
+            _request(settings, "/livez", timeout_s)
+        except ssl.SSLCertVerificationError as error:
+            return error.verify_message
+    return None
+
+
+def _request(settings: Settings, path: str, timeout_s: float) -> tuple[int, bytes]:
+    root = machine_files.ROOT_CERTIFICATE.inside(shop_certificates.folder_of(settings))
+    context = ssl.create_default_context(cafile=root.path)
+    with closing(http.client.HTTPConnection(settings.store_address, settings.http_port)) as connection:
+        plain = socket.create_connection((find_host(settings), settings.http_port), timeout_s)
+        connection.sock = context.wrap_socket(plain, server_hostname=settings.store_address)
+        connection.request("GET", path, headers={logs.WATCH_HEADER: "1"})
+        response = connection.getresponse()
+        return response.status, response.read()

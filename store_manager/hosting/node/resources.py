@@ -55,7 +55,7 @@ def require_free_port(address: str, port: int) -> None:
     """Raise PortTaken if another process listens there; the message names it if the system shows which one."""
     deadline_s = time.monotonic() + PORT_RELEASE_TIMEOUT_S
     while is_port_taken(address, port):
-        pid = _find_listener(address, port)
+        pid = find_listener(address, port)
         # A process that was just killed holds its ports for a moment longer, but no longer listens.
         if pid or time.monotonic() > deadline_s:
             holder = f"process {pid}" if pid else "another process"
@@ -83,10 +83,13 @@ def is_port_taken(address: str, port: int) -> bool:
     return False
 
 
-def _find_listener(address: str, port: int) -> int | None:
-    here = {(address, port), ("0.0.0.0", port)}  # noqa: S104 (compared, not bound)
+def find_listener(address: str, port: int) -> int | None:
+    """Return the id of the process that listens at a port, if the system shows it to this user."""
+    everywhere = "0.0.0.0"  # noqa: S104 (compared, not bound)
     with suppress(psutil.Error, OSError):
         for connection in psutil.net_connections("tcp"):
-            if connection.status == psutil.CONN_LISTEN and tuple(connection.laddr) in here:
+            if connection.status != psutil.CONN_LISTEN or connection.laddr.port != port:
+                continue
+            if address == everywhere or connection.laddr.ip in (address, everywhere):
                 return int(connection.pid) if connection.pid else None
     return None

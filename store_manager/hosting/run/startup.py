@@ -17,6 +17,7 @@ from store_manager.database import connections
 from store_manager.hosting.network import owner_links, qr_codes
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import (
+    busy_ports,
     deployments,
     outage_server,
     scheduled_audits,
@@ -73,7 +74,7 @@ def run(
         click.echo(f"Warning: {renewal}", err=True)
     # These can fail, so they come before the nodes, which take long to start.
     settings.check_certificate()
-    server.find_address(settings.http_host, settings.http_port)
+    busy_ports.require_free(settings)
     backup_target = scheduled_backups.find_target(settings)
     with deployment.monitoring(settings) as settings, alarm_mails.mailing(settings), ExitStack() as fetched:
         backup = fetched.enter_context(restore_dialog.fetch(address, settings, key)) if address else None

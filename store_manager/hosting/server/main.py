@@ -64,6 +64,10 @@ class AddressError(StoreError):
     code = "ADDRESS_UNUSABLE"
 
 
+class PortInUse(AddressError):
+    """Another process listens at the configured address."""
+
+
 def serve(
     settings: Settings, early_worker: EarlyWorker | None = None, *, has_database: bool = True, has_jobs: bool = True
 ) -> None:
@@ -150,7 +154,8 @@ def find_address(host: str, port: int) -> str:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind(address)
     except OSError as error:
-        raise AddressError(f"Cannot listen at {host}:{port}: {_explain(error)}") from error
+        kind_of_error = PortInUse if error.errno == errno.EADDRINUSE else AddressError
+        raise kind_of_error(f"Cannot listen at {host}:{port}: {_explain(error)}") from error
     return str(address[0])
 
 

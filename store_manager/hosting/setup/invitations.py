@@ -104,7 +104,7 @@ def _go_on_network(settings: Settings) -> None:
         raise click.ClickException("An upgrade or another invitation runs in this folder. Wait for it.") from None
     with showing_steps("Starting the store"):
         if not launcher.comes_back(settings):
-            raise click.ClickException("The store did not start. Its log says why.")
+            raise click.ClickException("The store did not start. `make status` says why.")
 
 
 def join(typed: str, before: Settings, *, is_running: bool) -> None:

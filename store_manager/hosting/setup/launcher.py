@@ -66,6 +66,7 @@ class Store:
             if systemd.is_active_for(Path.cwd()):
                 if renews_unit and systemd.is_outdated(Path.cwd()):
                     self._renew_unit()
+                _start_at_boot()
                 _keep_awake()
             else:
                 click.echo("The store runs in another terminal. To install its unit, stop it and run the setup again.")
@@ -84,7 +85,7 @@ class Store:
             _keep_awake()
             with showing_steps("Starting the store"):
                 self._await_ready()
-            click.echo("The store runs, and starts with this machine. `journalctl -u store-manager` shows its log.")
+            click.echo("The store runs, and starts with this machine. `make status` says how it is.")
 
     def _renew_unit(self) -> None:
         restarts = not member_state.is_shared()  # the other machines may need this one now
@@ -120,7 +121,7 @@ class Store:
 
     def _await_ready(self) -> None:
         settings, deadline_s = load(), time.monotonic() + START_TIMEOUT_S
-        log = "See above" if self._child else "`journalctl -u store-manager` says why"
+        log = "See above" if self._child else "`make status` and `make log` say why"
         while not (presence.is_ready(settings) or _awaits_data(settings)):
             if outage := presence.find_served_outage(settings):
                 raise click.ClickException(f"The store did not start. {outage.detail or outage.message}")
@@ -143,6 +144,13 @@ class Store:
             with suppress(KeyboardInterrupt):
                 self._child.terminate()
                 self._child.wait()
+
+
+def _start_at_boot() -> None:
+    try:
+        systemd.enable()
+    except DeploymentInvalid as error:
+        click.echo(f"The store will not start with this machine, because {error.message}.")
 
 
 def _keep_awake() -> None:

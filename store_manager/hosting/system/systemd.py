@@ -8,6 +8,8 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -21,6 +23,7 @@ UNITS = Path("/etc/systemd/system")
 NAME = "store-manager.service"
 INHIBITOR = "store-manager-awake.service"
 FIRST_LINE = "# Written by `store-manager autostart`.\n"
+ASK_TIMEOUT_S = 5
 
 NO_LINK = "LAB_NO_LINK"
 """With this variable, `run` prints no owner's link. Under the unit, the link would stay in the journal."""
@@ -177,12 +180,51 @@ def is_active_for(folder: Path) -> bool:
 def list_units(folder: Path) -> list[str]:
     """Return the installed units that were written for the shop of this folder, in the order in which they stop."""
     service = _read_installed()
-    is_own = service.startswith(FIRST_LINE) and _find_folder() == folder
+    is_own = service.startswith(FIRST_LINE) and find_other_folder(folder) is None
     names = [NAME] if is_own else []
     # The inhibitor names no folder. It belongs to the service, or to nobody once that is gone.
     if (is_own or not service) and _read_installed(INHIBITOR).startswith(_INHIBITOR_UNIT.splitlines()[0]):
         names.append(INHIBITOR)
     return names
+
+
+def find_other_folder(folder: Path) -> Path | None:
+    """Return the folder whose shop the installed unit starts, unless it is this folder or a link to it."""
+    found = _find_folder()
+    return found if found and os.path.realpath(found) != os.path.realpath(folder) else None
+
+
+def find_variable(name: str) -> str | None:
+    """Return the value that the installed unit gives to an environment variable."""
+    lines = [line.partition("=")[2] for line in _read_installed().splitlines() if line.startswith("Environment=")]
+    with suppress(ValueError):  # somebody has left a quote open
+        assignments = [word.replace("%%", "%").partition("=") for line in lines for word in shlex.split(line)]
+        return {variable: value for variable, _, value in assignments}.get(name)
+    return None
+
+
+@dataclass(frozen=True)
+class State:
+    """What systemd says of the store's unit. `activity` is its ActiveState, and `activating` between two starts."""
+
+    activity: str = "inactive"
+    main_pid: int = 0
+    is_enabled: bool = False
+
+
+def read_state() -> State:
+    """Return the state of the store's unit. Without a running systemd, it is inactive."""
+    command = ["systemctl", "show", NAME, "--property=ActiveState,MainPID,UnitFileState"]
+    try:
+        shown = subprocess.run(command, capture_output=True, text=True, check=True, timeout=ASK_TIMEOUT_S)  # noqa: S603
+    except (OSError, subprocess.SubprocessError):
+        return State()
+    values = dict(line.partition("=")[::2] for line in shown.stdout.splitlines())
+    return State(
+        activity=values.get("ActiveState", State.activity),
+        main_pid=int(values.get("MainPID", 0)),
+        is_enabled=values.get("UnitFileState") == "enabled",
+    )
 
 
 def write(unit: str, output: Path) -> None:
@@ -238,6 +280,29 @@ def stop(folder: Path) -> None:
         _administer("systemctl", "stop", NAME)
 
 
+def enable() -> None:
+    """Let the store's unit start at boot again, if somebody has disabled it. Raises DeploymentInvalid."""
+    if not _ask("is-enabled", "--quiet", NAME):
+        _administer("systemctl", "enable", "--quiet", NAME)
+
+
+def restart() -> None:
+    """Stop the store's unit if it runs, and start it. Raises DeploymentInvalid."""
+    _administer("systemctl", "restart", NAME, purpose="restart the store")
+
+
+def remove(names: list[str]) -> None:
+    """Stop these units and delete them. After a failure, a second call finishes that. Raises DeploymentInvalid."""
+    purpose = "remove the store's units"
+    for name in names:
+        _administer("systemctl", "disable", "--quiet", "--now", name, purpose=purpose)
+    _administer("rm", "-f", "--", *(str(UNITS / name) for name in names), purpose=purpose)
+    _administer("systemctl", "daemon-reload", purpose=purpose)
+    for name in names:
+        if _ask("is-failed", "--quiet", name):  # systemd would list it until the next boot
+            _administer("systemctl", "reset-failed", name, purpose=purpose)
+
+
 def _read_installed(name: str = NAME) -> str:
     try:
         return (UNITS / name).read_text(encoding="utf-8", errors="replace")
@@ -256,10 +321,13 @@ def _ask(*arguments: str) -> bool:
     return bool(program and subprocess.run([program, *arguments], capture_output=True, check=False).returncode == 0)  # noqa: S603
 
 
-def _administer(*command: str) -> None:
-    """Run a command as root. sudo asks for the password on the terminal."""
-    if os.geteuid() != 0:
-        command = ("sudo", "--prompt=To start the store with this machine, type the password of %p: ", *command)
+def as_root(*command: str, purpose: str) -> tuple[str, ...]:
+    """Return a command that runs this one as root. sudo asks for the password on the terminal."""
+    return command if os.geteuid() == 0 else ("sudo", f"--prompt=To {purpose}, type the password of %p: ", *command)
+
+
+def _administer(*command: str, purpose: str = "start the store with this machine") -> None:
+    command = as_root(*command, purpose=purpose)
     try:
         subprocess.run(command, check=True)  # noqa: S603 - no shell, and no word of the user's
     except FileNotFoundError as error:

@@ -85,6 +85,11 @@ def is_upgrading() -> bool:
     return UPGRADING.exists() and _is_locked(UPGRADING, fcntl.LOCK_SH)
 
 
+def is_work_under_way() -> bool:
+    """Tell whether an upgrade, an invitation, a rescue or a restart is `working_alone` in this folder."""
+    return WORK.exists() and _is_locked(WORK, fcntl.LOCK_SH)
+
+
 def await_pause() -> bool:
     """Wait until the store has stopped, and tell whether it has. Hold `PAUSE` meanwhile."""
     deadline_s = time.monotonic() + STOP_TIMEOUT_S
@@ -93,7 +98,8 @@ def await_pause() -> bool:
     return not is_store_running()
 
 
-def _is_paused() -> bool:
+def is_paused() -> bool:
+    """Tell whether the store of this folder has to stop and wait."""
     return PAUSE.exists() and _is_locked(PAUSE, fcntl.LOCK_SH)
 
 
@@ -106,7 +112,7 @@ def pausing_for_upgrades() -> Iterator[None]:
 
     def watch() -> None:
         while not has_ended.wait(POLL_S):
-            if _is_paused() and signal.getsignal(signal.SIGTERM) is not signal.SIG_DFL:
+            if is_paused() and signal.getsignal(signal.SIGTERM) is not signal.SIG_DFL:
                 is_asked.set()
                 os.kill(os.getpid(), signal.SIGTERM)
                 return
@@ -119,7 +125,7 @@ def pausing_for_upgrades() -> Iterator[None]:
         os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment | restart_variables)  # noqa: S606
 
     with locking(HERE, fcntl.LOCK_SH) as lock:
-        if not _is_paused() and not UNFINISHED.exists():
+        if not is_paused() and not UNFINISHED.exists():
             threading.Thread(target=watch, name="upgrades", daemon=True).start()
             try:
                 yield

@@ -90,7 +90,7 @@ def _upgrade_to(commit: str) -> None:
     click.echo("The store starts again." if was_running else "The store was stopped before. Start it as usual.")
     if was_running and was_ready:
         if not launcher.comes_back(settings, timeout_s):
-            raise click.ClickException(f"The store did not start, and its log says why. To roll back, see {MANUAL}.")
+            raise click.ClickException(f"The store did not start: `make log` says why. To roll back, see {MANUAL}.")
         click.echo("The store is ready.")
 
 
@@ -116,8 +116,8 @@ def _upgrade_one_of_several(commit: str) -> None:
                 _await_pause()
                 version_switch.switch_back()
             raise click.ClickException(
-                "The new version does not work here, and the store's log says why. This machine has its former version "
-                "again. Start its store, unless it starts by itself."
+                "The new version does not work here, and `make log` says why. This machine has its former version "
+                "again. `make status` says whether it sells."
             )
     click.echo(f"This machine has version {commit}. Upgrade the others too: new features wait until all three have it.")
 
@@ -133,9 +133,9 @@ def _taking_turn(settings: Settings) -> Iterator[None]:
         database = connections.connect(settings)
     except DatabaseUnavailable as error:
         raise refusal from error
-    with closing(database), leases.hold("upgrade of a machine") as is_mine:
+    with closing(database), leases.hold(machine_states.TURN_LEASE) as is_mine:
         if not is_mine:
-            raise click.ClickException("Another machine of the shop is being upgraded. Wait for it.")
+            raise click.ClickException("Another machine of the shop is being upgraded or restarted. Wait for it.")
         if not _has_running_node():
             if sum(one.schema_version is not None for one in database.health().nodes) < FULL_COUNT - 1:
                 raise refusal

@@ -38,6 +38,9 @@ class GrowthStep(TextEnum):
 FULL_COUNT = 3
 """The number of machines in a shop that has grown."""
 
+TURN_LEASE = "upgrade of a machine"
+"""A machine holds this lease while it is upgraded or restarted. Released versions know it by this name."""
+
 
 @dataclass(frozen=True)
 class Machine:

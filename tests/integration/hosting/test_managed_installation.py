@@ -15,9 +15,11 @@ import pytest
 import requests
 
 from store_manager import clocks
+from store_manager.dao import metadata as metadata_rows
 from store_manager.hosting.network import owner_links, ports, shop_certificates
 from store_manager.models.access_keys import DEVICE
 from store_manager.services.access import keys, staff
+from store_manager.services.system import backup_records
 from store_manager.settings import load, to_environment
 from tests.support.hosting.cluster_commands import SCRIPT
 from tests.support.waiting import until
@@ -48,6 +50,13 @@ def test_run_offers_a_link_only_while_no_owner_can_get_in(settings, monkeypatch)
     assert owner_links.create_if_needed(shop)
 
 
+@pytest.fixture
+def _without_backup():
+    yield
+    for name in (backup_records.LAST_BACKUP, backup_records.LAST_FILE):
+        metadata_rows.record(name, "")
+
+
 def find_free_ports():
     while True:
         with socket.create_server(("127.0.0.1", 0)) as probe:
@@ -58,7 +67,7 @@ def find_free_ports():
             continue
 
 
-@pytest.mark.usefixtures("database", "_without_keys")
+@pytest.mark.usefixtures("database", "_without_keys", "_without_backup")
 def test_an_owner_gets_in_by_the_two_codes_and_stays_in_while_the_certificate_is_renewed(settings, tmp_path):
     database = {name: value for name, value in to_environment(settings).items() if name.startswith("CASSANDRA")}
     own = {"HTTP_HOST": "127.0.0.1", "HTTP_PORT": str(find_free_ports()), "INVOCATION_ID": "", "SUDO_USER": "root"}
@@ -97,6 +106,14 @@ def test_an_owner_gets_in_by_the_two_codes_and_stays_in_while_the_certificate_is
             assert "Connection refused" not in str(cut_handshakes), "some worker listens all the time"
             served = ssl.get_server_certificate(("127.0.0.1", shop.http_port))
             assert served in shop_certificates.server_file_of(shop).read_text()
+
+            began_at = clocks.system_time().replace(tzinfo=None) - timedelta(hours=3, minutes=5)
+            backup_records.record_backup(began_at, "/mnt/clé/shop.backup")
+            said = subprocess.run([*program, "restart"], capture_output=True, text=True, check=True, **options).stdout
+            until(lambda: log.read_text().count("The store is ready") == 2)
+            assert "\nThe shop sells.\n" in said
+            assert re.search(r"Last backup +3 hours ago .*, in /mnt/clé\n", said)
+            assert tablet.get(f"{shop.store_url}/products").status_code == 200
         finally:
             store.terminate()
             print(log.read_text()[-3000:])  # noqa: T201 - shown if the test fails

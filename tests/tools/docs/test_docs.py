@@ -308,7 +308,7 @@ def test_no_other_container_of_a_shop_gets_the_address_of_its_proxy() -> None:
     assert ip_address(proxy) not in ip_network(others)
 
 
-@pytest.mark.parametrize("name", ["deploy", "restore", "troubleshooting", "upgrade"])
+@pytest.mark.parametrize("name", ["deploy", "look-after-the-machine", "restore", "troubleshooting", "upgrade"])
 def test_a_french_page_shows_the_commands_of_the_english_one(name: str) -> None:
     def commands(folder: str) -> set[str]:
         blocks = read_blocks(DOCS / folder / f"{name}.md")

@@ -39,13 +39,13 @@ def test_the_port_of_an_ending_process_is_waited_for(monkeypatch: pytest.MonkeyP
         def find_nobody(*_: object) -> None:
             server.close()
 
-        monkeypatch.setattr(resources, "_find_listener", find_nobody)
+        monkeypatch.setattr(resources, "find_listener", find_nobody)
         require_free_port(ADDRESS, port)
         assert not is_port_taken(ADDRESS, port)
 
 
 def test_a_port_whose_holder_is_unknown_is_refused_after_a_while(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(resources, "_find_listener", lambda *_: None)
+    monkeypatch.setattr(resources, "find_listener", lambda *_: None)
     monkeypatch.setattr(resources, "PORT_RELEASE_TIMEOUT_S", 0)
     with (
         socket.create_server((ADDRESS, 0)) as server,

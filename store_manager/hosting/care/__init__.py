@@ -1,0 +1,1 @@
+"""The commands by which an owner looks after the shop's machine: `status`, `log`, `restart` and `uninstall`."""
