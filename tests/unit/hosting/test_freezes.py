@@ -12,7 +12,6 @@ from unittest.mock import Mock
 import psutil
 import pytest
 
-from store_manager.hosting.node import processes
 from store_manager.hosting.server import buffering, freezes, sockets, workers
 from tests.support.plugins.skips import needs_linux
 from tests.support.waiting import until
@@ -120,16 +119,21 @@ def test_long_requests_that_get_an_answer_now_and_then_are_no_deadlock():
 
 
 SERVE = """
+import os
+from pathlib import Path
 from store_manager.hosting.server import freezes, main
 from store_manager.settings import load
 
 freezes.MAX_SILENT_LOOKS = 4
-main.serve(load(), has_database=False)
+freezes.Requests.look_deadlocked = lambda _: Path(f"deadlock-{os.getpid()}").exists()
+if __name__ == "__main__":  # the workers run the lines above, too
+    main.serve(load(), has_database=False)
 """
 
 
 @pytest.mark.slow
-def test_a_stopped_worker_is_replaced_with_one_line_in_the_log(tmp_path):
+def test_a_stopped_and_a_deadlocked_worker_are_replaced_with_one_line_in_the_log_each(tmp_path):
+    (tmp_path / "serve.py").write_text(SERVE)
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     environment = os.environ | {"HTTP_PORT": str(port), "LOG_FORMAT": "json", "LOG_LEVEL": "ERROR"}
@@ -137,16 +141,20 @@ def test_a_stopped_worker_is_replaced_with_one_line_in_the_log(tmp_path):
     def find_listener():
         return next((one for one in psutil.Process(run.pid).children() if sockets.is_listening(one.pid, port)), None)
 
-    with subprocess.Popen([sys.executable, "-c", SERVE], cwd=tmp_path, env=environment, stderr=subprocess.PIPE) as run:
+    with subprocess.Popen([sys.executable, "serve.py"], cwd=tmp_path, env=environment, stderr=subprocess.PIPE) as run:
         try:
             frozen = until(find_listener)
             # systemd empties /dev/shm when the owner logs out, so a new worker must need nothing there.
             assert not [one.path for one in frozen.memory_maps() if one.path.startswith("/dev/shm")]
             frozen.suspend()
             until(lambda: not frozen.is_running())
-            successor = until(find_listener)
+            deadlocked = until(find_listener)
+            (tmp_path / f"deadlock-{deadlocked.pid}").touch()
+            until(lambda: not deadlocked.is_running())
         finally:
             run.terminate()
         lines = [json.loads(line) for line in run.stderr]
-    assert [(line["event"], line.get("pid")) for line in lines] == [("worker_frozen", frozen.pid)]
-    assert (run.returncode, processes.is_alive(successor)) == (0, False)
+    assert [(line["event"], line.get("pid")) for line in lines] == [
+        ("worker_frozen", one.pid) for one in (frozen, deadlocked)
+    ]
+    assert run.returncode == 0
