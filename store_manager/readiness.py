@@ -40,7 +40,7 @@ def fetch(settings: Settings, timeout_s: float | None = None) -> bytes:
     url = settings.http_url
     for wildcard, loopback in _LOOPBACK_OF.items():
         url = url.replace(f"//{wildcard}:", f"//{loopback}:")
-    context = ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # the default one loads a megabyte of authorities at each call
     # The certificate is for the public name of the service, not for loopback.
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     # By default urllib asks the proxy of `http_proxy`, which can't reach this machine's loopback interface.

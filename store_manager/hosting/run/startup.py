@@ -125,7 +125,6 @@ def _serve(
     if sys.stderr.isatty():
         logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
     link = owner_links.create_if_needed(settings) if _may_show_link(settings) else None
-    memory.return_free_memory()
     stand_in.make_way()
     threading.Thread(target=_announce, args=(deployment, settings, link), daemon=True).start()
     with (
@@ -201,6 +200,7 @@ def _announce(deployment: Deployment, settings: Settings, link: str | None) -> N
             is_slow = True
             console.print(f"The store is still starting. {url}/readyz says what it waits for.", soft_wrap=True)
         time.sleep(SLOW_POLL_S if is_slow else POLL_S)
+    memory.return_free_memory()
     console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
     if deployment.is_only_server() and not settings.backup_to:
         console.print("This machine has the only copy of the data.")

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import gc
 import platform
+import socket
+import ssl
 import subprocess
 import sys
 
 import pytest
 
+from store_manager import readiness
 from store_manager.hosting.server import memory
+from store_manager.settings import Settings
 
 
 @pytest.mark.slow
@@ -48,3 +52,10 @@ print(measure_mb() - before_mb)
 def test_what_a_start_has_freed_goes_back_to_the_system() -> None:
     kept_mb = subprocess.check_output([sys.executable, "-c", READ_SEGMENTS]).split()
     assert [int(size) < 4 for size in kept_mb] == [True, True]  # each step has used 16 MB
+
+
+def test_waiting_for_the_store_loads_no_certificate_authorities(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ssl.SSLContext, "load_default_certs", lambda *_: pytest.fail("each load takes a megabyte"))
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        assert not readiness.is_ready(Settings(http_port=closed.getsockname()[1]))
