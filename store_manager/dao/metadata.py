@@ -8,10 +8,11 @@ from cassandra.cqlengine.connection import get_session
 
 from store_manager.dao import conditional
 from store_manager.database.queries import param, prepare
-from store_manager.database.statements import Statement
+from store_manager.database.statements import Statement, run_batch
 from store_manager.models.facts import StoreFact
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
     from datetime import datetime
 
 UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
@@ -39,6 +40,14 @@ def record(name: str, value: str) -> None:
     Consistency: the write level. Idempotent. Partition: (name).
     """
     _RECORD.run(name=name, value=value)
+
+
+def record_together(entries: Mapping[str, str]) -> None:
+    """Record a few metadata entries in one statement, so that a process can't die between two of them.
+
+    Consistency: the write level. Idempotent. Partitions: (name) of each.
+    """
+    run_batch([_RECORD.part(name=name, value=value) for name, value in entries.items()])
 
 
 def record_once(name: str, value: str) -> str:

@@ -59,10 +59,15 @@ class Process:
         self._numbers = count(1)
 
     def send(self, statement: Any, *args: Any, **options: Any) -> Any:
-        self.is_dead = self.is_dead or (not _is_read(statement) and next(self._numbers) >= self._dies_before)
+        if self.is_dead or not _is_read(statement):
+            self.reach_step()
+        return self._send(statement, *args, **options)
+
+    def reach_step(self) -> None:
+        """Count a write, or another step with an effect, and die if its turn has come."""
+        self.is_dead = self.is_dead or next(self._numbers) >= self._dies_before
         if self.is_dead:
             raise CrashError
-        return self._send(statement, *args, **options)
 
 
 def _is_read(statement: Any) -> bool:

@@ -11,18 +11,25 @@ from store_manager import __version__, clocks
 from store_manager.dao import backup_chains as backup_chain_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings as listing_rows
+from store_manager.dao import write_times as write_time_rows
 from store_manager.maintenance.backups import dated_backups, tables
-from store_manager.models import BackupChain
+from store_manager.models import BackupChain, OrderIntent
 from store_manager.models.intents import Scope
+from store_manager.models.orders import INTENT_TTL_S
 from store_manager.schema import own_tables
 from store_manager.services.events import feed, watermark
 from store_manager.services.system import backup_records, restores
 
 if TYPE_CHECKING:
+    from datetime import datetime
+
     from store_manager.database.connections import Database
     from store_manager.maintenance.backups.targets import Target
 
 SLOW_FULL_BACKUP = timedelta(minutes=5)
+
+MAX_STARTS = 10_000
+"""More than a schedule begins while their intents last, even if every backup fails."""
 
 
 def begin(database: Database, target: Target, name: str, since_us: int, margin: timedelta) -> BackupChain | None:
@@ -42,6 +49,15 @@ def begin(database: Database, target: Target, name: str, since_us: int, margin: 
     )
     intent_rows.note_intent(Scope.BACKUP, intent_rows.NOTHING, chain.complete_until, UUID(int=0))
     return chain
+
+
+def list_starts() -> list[datetime]:
+    """Return when this store began its backups (naive UTC), as far as their intents tell. Reads each of them."""
+    now = clocks.now()
+    oldest = listing_rows.time_of(now - timedelta(seconds=INTENT_TTL_S))
+    intents = intent_rows.list_between([Scope.BACKUP], after=oldest, until=listing_rows.time_of(now), limit=MAX_STARTS)
+    keys = ({name: intent[name] for name in intent_rows.INTENTS.key_names} for intent in intents)
+    return list(filter(None, (write_time_rows.read_write_time(OrderIntent, "key", key) for key in keys)))
 
 
 def find_last(database: Database, target: Target, existing: list[str]) -> BackupChain | None:

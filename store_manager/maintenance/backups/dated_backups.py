@@ -141,14 +141,14 @@ def list_keyspaces(names: Iterable[str]) -> list[str]:
 
 def is_due(names: Iterable[str], keyspace: str, interval: timedelta) -> bool:
     """Tell whether the newest backup among these files did not begin within the last `interval`."""
-    return not count_since(select(names, keyspace)[:1], keyspace, clocks.now() - interval)
+    return not select_since(select(names, keyspace)[:1], clocks.now() - interval)
 
 
-def count_since(names: Iterable[str], keyspace: str, since: datetime) -> int:
-    """Return how many of these files are backups of the last era that began between this time (UTC) and now."""
-    first, last = (f"{moment:{_DATED}}" for moment in (since, clocks.now()))
-    backups = select(names, keyspace)
-    return sum(first < _parse(name)["time"] <= last for name in backups if _era_of(name) == _era_of(backups[0]))
+def select_since(backups: list[str], since: datetime | None) -> list[str]:
+    """Return those of these backups, given newest first, that began in the last era between this time (UTC) and now."""
+    first = f"{since:{_DATED}}" if since else ""
+    last = f"{clocks.now():{_DATED}}"
+    return [name for name in backups if _era_of(name) == _era_of(backups[0]) and first < _parse(name)["time"] <= last]
 
 
 def _parse(name: str) -> dict[str, str]:

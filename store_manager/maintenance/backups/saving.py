@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from pathlib import Path
@@ -20,6 +20,7 @@ from store_manager.maintenance.backups import (
     marks,
     storages,
     tables,
+    unverified_files,
 )
 from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFailed, StorageFailed
 from store_manager.maintenance.backups.full_copy import StoreCopy
@@ -29,7 +30,7 @@ from store_manager.maintenance.backups.targets import Target
 from store_manager.maintenance.node_files.file_checksums import Inventory
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
-from store_manager.services.system import alarms, backup_records, kept_backups, restores
+from store_manager.services.system import alarms, backup_records, kept_backups
 from store_manager.services.till_records import seals
 
 if TYPE_CHECKING:
@@ -60,6 +61,19 @@ class Saved:
     """What is wrong with the backups before it. This one is then a full backup."""
 
 
+@dataclass(frozen=True)
+class _Earlier:
+    """The files that a new backup may replace, newest first, and those of them that were never verified."""
+
+    names: list[str]
+    unverified: set[str]
+
+    @property
+    def verified(self) -> list[str]:
+        """The backups that count, newest first."""
+        return [name for name in self.names if name not in self.unverified]
+
+
 def with_long_timeouts(settings: Settings) -> Settings:
     """Return the settings with timeouts for whole pages and batches."""
     return replace(
@@ -83,16 +97,17 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     seals.read_key()  # it must be in the backup, to open the records that tills get later
     _require_disk(target)
     generation = generations.record(keyspace) if target.is_recorded else Generation()
-    existing = _list_existing(target, keyspace, generation)
-    own = generation.select_own(existing)
+    earlier = _list_earlier(target, keyspace, generation)
+    own = generation.select_own(earlier.verified)
     damage = _find_damage(database, target, own)
-    base = None if damage else chains.find_base(database, target, own)
+    # An unverified file has no record to build on. So a full backup follows it, and no chain has a number twice.
+    base = None if damage else chains.find_base(database, target, generation.select_own(earlier.names))
     saved = None
     if base:
         with suppress(FullBackupNeeded):
-            saved = _save(database, target, generation, existing, base, on_progress)
+            saved = _save(database, target, generation, earlier, base, on_progress)
     if saved is None:
-        saved = _save(database, target, generation, existing, None, on_progress)
+        saved = _save(database, target, generation, earlier, None, on_progress)
     saved = replace(saved, damage=damage)
     if target.watcher:
         digest = target.storage.read_digest(Path(saved.address).name)
@@ -157,11 +172,11 @@ def _save(
     database: Database,
     target: Target,
     generation: Generation,
-    existing: list[str],
+    earlier: _Earlier,
     base: BackupChain | None,
     on_progress: Callable[[str, int], object],
 ) -> Saved:
-    """Write an increment on top of `base`, or else a full backup. `existing` has the earlier ones, newest first."""
+    """Write an increment on top of `base`, or else a full backup."""
     keyspace = database.session.keyspace
     began_at = clocks.now()
     manifest = files.Manifest(keyspace, began_at.isoformat())
@@ -170,7 +185,7 @@ def _save(
         manifest.previous_began_at = base.began_at.isoformat()
         dated_name = dated_backups.name_after(base.last_file, began_at)
     else:
-        own = generation.select_own(existing or _recall_last(target.storage))
+        own = generation.select_own(earlier.names or _recall_last(target.storage))
         dated_name = dated_backups.name_of(keyspace, began_at, own, generation.id)
     name = _choose_file_name(target, dated_name)
     if not target.name:
@@ -178,18 +193,21 @@ def _save(
 
     since_us = _find_earliest_write_time_us(database)
     chain = chains.begin(database, target, name, since_us, timedelta(seconds=MARGIN_S))
-    with writing(target, name, manifest) as writer:
+    with ExitStack() as around_storing, writing(target, name, manifest) as writer:
         arguments = tables.list_copiers(tables.list_present(database)), writer, since_us, on_progress
         copy = IncrementCopy(*arguments, base) if base else StoreCopy(*arguments)
         copy.run()
         _require_sound_files(database)
         is_empty = manifest.columns.keys().isdisjoint({"products", "orders", "users"})
         if is_empty:
-            _refuse_to_bury_data(target, keyspace, existing)
+            _refuse_to_bury_data(target, keyspace, earlier.verified)
+        # Only now, or the backup would have its own name as unverified. `writing` stores the file when it ends.
+        around_storing.enter_context(unverified_files.storing(target, name))
 
     address = target.storage.address_of(name)
     if target.is_recorded:
         backup_records.record_backup(began_at, address, is_empty=is_empty)
+    unverified_files.forget(target, name)
     duration = clocks.now() - began_at
     if target.is_recorded and not base:
         backup_records.record_duration(duration)
@@ -199,7 +217,8 @@ def _save(
         chain.open_shifts = copy.list_open_shifts()
         _record_chain(target, chain, base, duration)
     if not target.name:
-        _delete_old(target, keyspace, name, existing)
+        unverified_files.delete_abandoned(target, earlier.unverified)
+        _delete_old(target, keyspace, name, earlier.verified)
     return Saved(address, manifest, writer.size_bytes, list_unsaved(database))
 
 
@@ -245,32 +264,35 @@ def _require_sound_files(database: Database) -> None:
     Inventory(machine_files.NODE.named(1).inside(cluster_folder).path).check_indexes()
 
 
-def _list_existing(target: Target, keyspace: str, generation: Generation) -> list[str]:
-    """Return the backups that a new one may replace, newest first."""
+def _list_earlier(target: Target, keyspace: str, generation: Generation) -> _Earlier:
+    """Return the files that a new backup may replace. Raises `BackupFailed` if it must not replace them."""
     if target.name:
         path = Path(target.storage.address_of(target.name))
         if path.exists() and not path.is_file():
             raise BackupFailed(f"{path} is neither a regular file nor a folder")
-        return [target.name] if path.exists() else []
+        return _Earlier([target.name] if path.exists() else [], set())
     backups = dated_backups.select(target.storage.list_names(), keyspace)
-    if backups and target.retention and target.retention.thins and target.is_recorded:
-        _require_own(target.storage, keyspace, generation.select_own(backups))
-    return list(filter(generation.includes, backups))
+    unverified = unverified_files.find(target, generation.select_own(backups))
+    others = [name for name in backups if name not in unverified]
+    if others and target.retention and target.retention.thins and target.is_recorded:
+        _require_own(target.storage, generation.select_own(others))
+    return _Earlier(list(filter(generation.includes, backups)), unverified)
 
 
-def _require_own(storage: storages.Storage, keyspace: str, existing: list[str]) -> None:
+def _require_own(storage: storages.Storage, existing: list[str]) -> None:
     """Keep a new store with the old settings, or a shop that was left behind by a move, from burying real backups."""
-    last = backup_records.find_time()
-    if last is None:
+    if backup_records.find_time() is None:
         reason = "this one has never made any"
-    # One may be this store's own, if it died before it recorded that backup.
-    elif dated_backups.count_since(existing, keyspace, max(last, restores.find_time() or last)) > 1:
+        advice = "If this store is to replace that one, restore the newest. If both go on, choose another folder"
+    # One may be this store's own, if version 1.4.0 died before it recorded that backup.
+    elif len(dated_backups.select_since(existing, backup_records.find_last_known_time())) > 1:
         reason = "they are newer than the last of this one"
+        advice = "If the shop has moved to another machine, switch this one off. If both go on, choose another folder"
     else:
         return
     raise BackupFailed(
-        f"{storage} has backups of another store, because {reason}. Restore the newest one, or choose another folder. "
-        f"If they can go, run `store-manager backup {storage}` once"
+        f"{storage} has backups of another store, because {reason}. {advice}. "
+        f"If only this store has the real sales, run `store-manager backup {storage}` once"
     )
 
 

@@ -9,10 +9,18 @@ from typing import TYPE_CHECKING
 
 from store_manager.database import connections
 from store_manager.errors import StoreError
-from store_manager.maintenance.backups import chains, dated_backups, generations, marks, saving, tables
+from store_manager.maintenance.backups import (
+    chains,
+    dated_backups,
+    generations,
+    marks,
+    saving,
+    tables,
+    unverified_files,
+)
 from store_manager.maintenance.backups.generations import Generation
 from store_manager.models import Lease
-from store_manager.services.system import backup_records, leases
+from store_manager.services.system import alarms, backup_records, leases
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -45,7 +53,8 @@ class Schedule:
                 if self.target.watcher:
                     marks.update_alarm(self.settings, names, generation)
                     marks.mark_kept(self.settings)
-                if not dated_backups.is_due(generation.select_own(names), keyspace, self.interval):
+                if not dated_backups.is_due(self._select_made(database, generation, names), keyspace, self.interval):
+                    self._end_outdated_alarm(database)
                     return None
                 with self._take_turn(database) as is_mine:
                     is_due = is_mine and self._is_still_due(database, generation)
@@ -55,6 +64,17 @@ class Schedule:
                 backup_records.record_failure(error.message)
             raise
 
+    def _select_made(self, database: connections.Database, generation: Generation, names: list[str]) -> list[str]:
+        """Return the generation's verified backups among these files, newest first."""
+        own = generation.select_own(dated_backups.select(names, self.settings.cassandra_keyspace))
+        unverified = unverified_files.find(self.target, own) if saving.is_possible(database) else set()
+        return [name for name in own if name not in unverified]
+
+    def _end_outdated_alarm(self, database: connections.Database) -> None:
+        """End this machine's alarm if another machine has made a backup since the last failure."""
+        if self.target.watcher and saving.is_possible(database) and not backup_records.find_file_and_failure()[1]:
+            alarms.end(self.settings, "BACKUP_FAILED")
+
     def _take_turn(self, database: connections.Database) -> AbstractContextManager[bool]:
         """Machines may share a storage. If two wrote the same increment, the next backup would have to be full."""
         if Lease.__table_name__ not in tables.list_present(database):
@@ -62,10 +82,10 @@ class Schedule:
         return leases.hold(f"backup to {self.target.storage}")
 
     def _is_still_due(self, database: connections.Database, generation: Generation) -> bool:
-        names, keyspace = generation.select_own(self.target.storage.list_names()), self.settings.cassandra_keyspace
-        duration = self._expect_duration(database, dated_backups.select(names, keyspace))
+        made = self._select_made(database, generation, self.target.storage.list_names())
+        duration = self._expect_duration(database, made)
         stretched = min(DURATIONS_PER_INTERVAL * duration, MAX_STRETCHED_INTERVAL)
-        return dated_backups.is_due(names, keyspace, max(stretched, self.interval))
+        return dated_backups.is_due(made, self.settings.cassandra_keyspace, max(stretched, self.interval))
 
     def _expect_duration(self, database: connections.Database, existing: list[str]) -> timedelta:
         """Return how long the last backup took, unless that was a full one and the next is an increment."""

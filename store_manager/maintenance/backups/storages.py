@@ -1,12 +1,14 @@
 """Where backups are kept: a folder, or a bucket of an S3-compatible storage.
 
 In both, a file gets its name only when it is complete. So an interrupted backup leaves the earlier ones as they are.
+A bucket's file has its name before it is read back: see `unverified_files`.
 """
 
 from __future__ import annotations
 
 import functools
 import hashlib
+import html
 import re
 import shutil
 from contextlib import contextmanager
@@ -22,6 +24,7 @@ from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFa
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
+    from obstore import ObjectMeta
     from obstore.store import ClientConfig, S3Credential
 
     from store_manager.settings import Settings
@@ -31,6 +34,7 @@ ABANDONED_S = 24 * 3600
 
 CHUNK_BYTES = 1 << 20
 MAX_RETRIES = 3
+MAX_QUOTED_CHARACTERS = 300
 
 _ADDRESS = re.compile(r"s3://([A-Za-z0-9._-]+)(?:/(.*))?", re.IGNORECASE)
 _NEEDED = ("backup_s3_endpoint", "backup_s3_access_key_id", "backup_s3_secret_access_key")
@@ -42,7 +46,8 @@ _UNTRUSTED = (
 _REASONS = {
     "RequestTimeTooSkewed": "refused the login, because this machine's clock is wrong",
     "AuthorizationHeaderMalformed|PermanentRedirect|redirect": "is in another region: check BACKUP_S3_REGION",
-    "401 Unauthorized|403 Forbidden|privileges|valid authentication": f"refused the login: {_LOGIN}",
+    "InvalidAccessKeyId|SignatureDoesNotMatch|401 Unauthorized|valid authentication": f"refused the login: {_LOGIN}",
+    "403 Forbidden|privileges": f"refused the request: see whether the account has reached a cap, or else {_LOGIN}",
     "NoSuchBucket": "has no such bucket: create it, or correct the address",
     "NoSuchKey|404 Not Found": "has no such file",
     "error sending request|body error|timed out": "does not answer, or the connection was cut: check the network and "
@@ -203,14 +208,14 @@ class Bucket:
     def read_end(self, name: str) -> str:
         """Return the last bytes of a file, as `files.read_end` does."""
         with self._explaining():
-            size = self._store.head(name)["size"]
+            size = self._head(name)["size"]
             start = max(size - files.END_BYTES, 0)
             return bytes(self._store.get_range(name, start=start, end=size)).hex() if size else ""
 
     def read_digest(self, name: str) -> str:
         """Return the size and the ETag of a file. A storage guards its own bytes, and may charge for a download."""
         with self._explaining():
-            head = self._store.head(name)
+            head = self._head(name)
             return f"{head['size']} {head['e_tag']}"
 
     def delete(self, name: str) -> None:
@@ -233,6 +238,13 @@ class Bucket:
             file.seek(0)
             self._store.put(name, file, max_concurrency=2)
 
+    def _head(self, name: str) -> ObjectMeta:
+        try:
+            return self._store.head(name)
+        except self._errors:
+            self._store.get_range(name, start=0, end=1)  # a response to HEAD has no text, so this one tells the cause
+            raise
+
     def _download(self, name: str) -> Iterator[bytes]:
         return map(bytes, self._store.get(name).stream(CHUNK_BYTES))
 
@@ -242,8 +254,7 @@ class Bucket:
         try:
             yield
         except errors as error:
-            reason = _find_reason(error) or f"failed: {_summarize(error)[:300]}"
-            raise StorageFailed(f"The storage of {self} at {self._endpoint} {reason}") from error
+            raise StorageFailed(f"The storage of {self} at {self._endpoint} {_explain(error)}") from error
 
 
 Storage = Folder | Bucket
@@ -267,6 +278,23 @@ def locate(address: str, settings: Settings) -> tuple[Storage, str | None]:
         return (Bucket(folder, settings), name) if is_file else (Bucket(address, settings), None)
     path = Path(address).expanduser()
     return (Folder(path), None) if path.is_dir() or address.endswith("/") else (Folder(path.parent), path.name)
+
+
+def _explain(error: Exception) -> str:
+    """Return what the storage has said, if anything, and what to do about it."""
+    reason = _find_reason(error)
+    if words := _find_own_words(error):
+        return f'says "{words}". It {reason}' if reason else f'failed, and says "{words}"'
+    return reason or f"failed: {_summarize(error)[:MAX_QUOTED_CHARACTERS]}"
+
+
+def _find_own_words(error: Exception) -> str:
+    """Return the code and the message of an S3 error, or the text of a response in another form."""
+    response = re.search(r"status code: \d{3}[^:]*: (.+)", _summarize(error))
+    text = response[1] if response else ""
+    fields = re.findall(r"<(?:Code|Message)>([^<]+)<", text)
+    words = html.unescape(": ".join(fields) or re.sub(r"<[^>]*>", " ", text))
+    return "".join(filter(str.isprintable, " ".join(words.split())))[:MAX_QUOTED_CHARACTERS]
 
 
 def _find_reason(error: Exception) -> str | None:

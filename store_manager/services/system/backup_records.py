@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from store_manager import clocks
 from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.services.system import restores
 
 LAST_BACKUP, RESTORING = "last_backup", "restoring"
 """The names of two metadata entries. `RESTORING` is empty once the restore has finished."""
@@ -26,6 +27,9 @@ REPAIRED = "audit_repairs_until"
 LAST_DOWNLOAD = "last_backup_download"
 """When a backup was last made for a download. Nobody knows where that one is kept, so it ends no alarm."""
 
+UNVERIFIED = "unverified_backups in {storage}"
+"""The names of the files that the store began to put into a storage, and has not recorded as good backups."""
+
 
 def record_download() -> None:
     """Record that a backup for a download was made now."""
@@ -40,10 +44,19 @@ def find_download_time() -> datetime | None:
 
 def record_backup(began_at: datetime, file: str = "", *, is_empty: bool = False) -> None:
     """Record that a verified backup has everything up to this time (naive UTC)."""
-    metadata_rows.record(LAST_BACKUP, began_at.isoformat())
-    metadata_rows.record(LAST_FILE, file)
-    metadata_rows.record(EMPTY_FILE, file if is_empty else "")
-    metadata_rows.record(FAILURE, "")
+    metadata_rows.record_together(
+        {LAST_BACKUP: began_at.isoformat(), LAST_FILE: file, EMPTY_FILE: file if is_empty else "", FAILURE: ""}
+    )
+
+
+def record_unverified(storage: str, names: set[str]) -> None:
+    """Replace the names of a storage's unverified files."""
+    metadata_rows.record(UNVERIFIED.format(storage=storage), "\n".join(sorted(names)))
+
+
+def find_unverified(storage: str) -> set[str]:
+    """Return the names of a storage's unverified files. Some may have been deleted, or have never arrived."""
+    return set((metadata_rows.find(UNVERIFIED.format(storage=storage)) or "").splitlines())
 
 
 def record_duration(duration: timedelta) -> None:
@@ -86,6 +99,11 @@ def find_time() -> datetime | None:
     """Return when the last good backup began (naive UTC), or None if there was none."""
     began = metadata_rows.find(LAST_BACKUP)
     return datetime.fromisoformat(began) if began else None
+
+
+def find_last_known_time() -> datetime | None:
+    """Return the time of the last good backup or of a later restore (naive UTC). No later file was recorded."""
+    return max(filter(None, (find_time(), restores.find_time())), default=None)
 
 
 def find_age_s() -> float | None:

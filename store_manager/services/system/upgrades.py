@@ -34,6 +34,7 @@ servers of  removed in  shim
 1.3.0       2.0.0       every use of `needsUpgrade` in the pages: `web/static/shared/upgrades.js`
 1.3.0       2.0.0       they take an upgrade back with the link `setup/switches.py`
 1.4.0       2.0.0       Home omits `paid` if they refuse it: `web/static/office/reports/unpaid.js`
+1.4.0       2.0.0       their unverified backups are known by intents: `maintenance/backups/unverified_files.py`
 1.4.0       2.0.0       every use of `TO_1_5`, apart from its `find_finish_time`
 """
 
