@@ -63,7 +63,7 @@ upgrade:  ## Download the newest version, check it on a copy of the shop, and sw
 	  test -x $(BIN)/store-manager || make --silent install; exec $(BIN)/store-manager upgrade
 
 .PHONY: reset
-reset: $(RUNNABLE)  ## Remove the data of `make run`; on a terminal, ask first if it has sales
+reset: $(RUNNABLE)  ## Remove the data of `make run`; on a terminal, ask first if it has sales. A shop of `make setup` always needs a yes
 	@$(BIN)/store-manager reset --ask-if-sold
 
 FOR_TESTS := $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules

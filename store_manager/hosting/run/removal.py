@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import TYPE_CHECKING
 
 import click
@@ -11,6 +12,8 @@ from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system import version_switch
 from store_manager.machine_files import Reset
+from store_manager.settings import trials
+from store_manager.settings.env_files import EnvFile
 
 if TYPE_CHECKING:
     from store_manager.hosting.node.clusters import LocalCluster
@@ -22,6 +25,17 @@ def list_clusters(nodes: int | None) -> list[LocalCluster]:
     if member_state.exists() and nodes in (None, 1) and not any(cluster.node_count == 1 for cluster in clusters):
         clusters.append(local_nodes.find_cluster(1))
     return clusters
+
+
+def is_managed(cluster: LocalCluster) -> bool:
+    """Tell whether a shop may be a managed installation, also if `.env` is lost or has a wrong setting."""
+    if trials.is_here():
+        return False
+    is_member = cluster.node_count == 1 and member_state.exists()
+    if is_member or machine_files.SHOP_ADDRESS.named(cluster.node_count).path.exists():
+        return True
+    values = EnvFile(machine_files.ENV_FILE.path).data
+    return bool(os.environ.get("STORE_ADDRESS") or values.get("STORE_ADDRESS"))
 
 
 def remove(cluster: LocalCluster) -> None:

@@ -127,6 +127,33 @@ def test_make_reset_asks_on_a_terminal_unless_the_last_run_saw_no_sale(
     assert (shop.exists(), "real sales" in done.output) == (stays, stays)
 
 
+@pytest.mark.parametrize("known_by", [".env", "a faulty .env", "environment", "note"])
+@pytest.mark.parametrize(
+    ("options", "is_on_terminal", "typed", "stays"),
+    [
+        ("--ask-if-sold", False, "y\n", True),
+        ("--ask-if-sold", True, "\n", True),
+        ("--ask-if-sold", True, "y\n", False),
+        ("", False, "", True),
+        ("--yes", False, "", False),
+    ],
+)
+def test_a_managed_installation_is_erased_only_after_a_confirmation(
+    home, monkeypatch, known_by, options, is_on_terminal, typed, stays
+):
+    (shop := home / "store-1").mkdir()  # it has no sale yet
+    monkeypatch.chdir(home)
+    if known_by == "note":
+        local_nodes.remember_shop(1, "shop.local")
+    elif known_by == "environment":
+        monkeypatch.setenv("STORE_ADDRESS", "shop.local")
+    else:
+        (home / ".env").write_text(f"STORE_ADDRESS=shop.local\nHTTP_PORT={5000 if known_by == '.env' else 'none'}\n")
+    monkeypatch.setattr(reset, "_is_on_terminal", lambda: is_on_terminal)
+    done = CliRunner().invoke(main, ["reset", *options.split()], input=typed)
+    assert (shop.exists(), done.exit_code) == (stays, int(stays)), done.output
+
+
 @pytest.mark.usefixtures("home")
 def test_a_shop_on_other_addresses_says_how_commands_reach_it():
     cluster = local_nodes.find_cluster(1, "127.0.65")
