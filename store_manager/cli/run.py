@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 )
 @restore_options
 @signals.exiting()
+@signals.remembering_stops()
 def run(
     nodes: int,
     address: str | None = None,

@@ -72,7 +72,7 @@ def run_guarded(
 ) -> None:
     """Run the store, and again after each clock rollback. It must call `reset_after_rollback` before it serves."""
     on_interrupt = signal.getsignal(signal.SIGINT)
-    while True:
+    while not signals.was_told_to_stop():  # the rewrite can wait for the next start
         if not may_rewrite():  # a rewrite would not reach the other nodes, so the heartbeat stops this one
             run_store()
             return

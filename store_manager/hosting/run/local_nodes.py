@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import signal
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -22,6 +21,7 @@ from store_manager.hosting.node.supervisor import Supervisor
 from store_manager.maintenance.node_files.errors import damage_error
 from store_manager.settings import Settings
 from store_manager.settings.replication import MIN_SAFE_REPLICATION_FACTOR
+from store_manager.utils import signals
 from store_manager.utils.progress import console, showing_steps
 
 if TYPE_CHECKING:
@@ -169,7 +169,7 @@ def say(text: str) -> None:
 
 def end_store() -> None:
     """End the server, or the start that is under way."""
-    os.kill(os.getpid(), signal.SIGTERM)
+    signals.interrupt_self()
 
 
 def _note_if_unsold(cluster: LocalCluster, settings: Settings) -> None:

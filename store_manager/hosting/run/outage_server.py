@@ -44,7 +44,7 @@ class StandIn:
     def keep_trying(self, run_store: Callable[[], None]) -> None:
         """Run the store until it ends for another reason than its node. It must call `make_way` before it serves."""
         try:
-            while error := _attempt(run_store):
+            while (error := _attempt(run_store)) and not signals.was_told_to_stop():
                 if not Path(sys.executable).exists():  # the folder was moved or deleted, so no attempt can succeed
                     raise error
                 if isinstance(error, StartAgain):

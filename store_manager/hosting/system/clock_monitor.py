@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import signal
 import subprocess
 import threading
 import time
@@ -15,7 +14,7 @@ from store_manager.hosting import private_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.network import shop_certificates
 from store_manager.services.system import alarms
-from store_manager.utils import clock_records
+from store_manager.utils import clock_records, signals
 from store_manager.utils.clock_records import ClockRecord, read_clocks
 
 if TYPE_CHECKING:
@@ -96,7 +95,7 @@ class Watch:
         while not stopping.wait(POLL_S):
             if self.measure_lag_s() > HARMLESS_S and self.is_armed:
                 self.is_armed, self.has_stopped_store = False, True
-                os.kill(os.getpid(), signal.SIGTERM)
+                signals.interrupt_self()
             if abs(self.record.seen_s - saved_s) > SAVE_EVERY_S:
                 saved_s = self.record.seen_s
                 self._judge()

@@ -1,5 +1,6 @@
 """When `run` doubts the clock, and what a doubt keeps."""
 
+import signal
 from dataclasses import replace
 from datetime import timedelta
 from types import SimpleNamespace
@@ -7,12 +8,12 @@ from types import SimpleNamespace
 import pytest
 
 from store_manager import clocks
-from store_manager.hosting.node.errors import AlreadyRunning
-from store_manager.hosting.run import clock_guard
+from store_manager.hosting.node.errors import AlreadyRunning, StartAgain
+from store_manager.hosting.run import clock_guard, local_nodes, outage_server
 from store_manager.hosting.system import clock_monitor
 from store_manager.maintenance.backups import dated_backups
 from store_manager.settings import Settings
-from store_manager.utils import clock_records
+from store_manager.utils import clock_records, signals
 from store_manager.utils.clock_records import DAY_S, ClockRecord
 
 START, YEAR_S = 1_800_000_000, 365 * DAY_S
@@ -96,3 +97,52 @@ def test_a_start_after_an_interrupted_rewrite_has_the_former_data_and_runs_alone
             (shop / folder).mkdir(parents=True)
         clock_guard.run_guarded(watch, Settings(), lambda: found.extend(shop.glob("*/*")), may_rewrite=lambda: True)
     assert found == [shop / "node1/all"]
+
+
+@pytest.mark.parametrize("is_serving", [True, False], ids=["serving", "starting"])
+@pytest.mark.parametrize(("stop", "runs"), [(None, 2), (signal.SIGTERM, 1), (signal.SIGHUP, 1)])
+def test_a_stop_while_the_store_ends_for_a_corrected_clock_is_not_lost(monkeypatch, is_serving, stop, runs):
+    watch, started = SimpleNamespace(), []
+    monkeypatch.setattr(clock_guard, "_catch_up", lambda *_: None)
+
+    def run_store():
+        started.append(True)
+        if len(started) > 1:
+            return
+        for number in (signal.SIGTERM, signal.SIGHUP) if is_serving else ():
+            signal.signal(number, lambda *_: None)  # as the server's, which only notes that it must end
+        watch.has_stopped_store = True
+        try:
+            signals.interrupt_self()
+        finally:
+            if stop:
+                signal.raise_signal(stop)
+
+    on_hangup = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # the tests may run under nohup
+    try:
+        with signals.remembering_stops():
+            clock_guard.run_guarded(watch, Settings(), run_store, may_rewrite=lambda: True)
+    finally:
+        signal.signal(signal.SIGHUP, on_hangup)
+    assert len(started) == runs
+
+
+@pytest.mark.parametrize(("is_stopped", "runs"), [(False, 2), (True, 1)])
+def test_a_stop_while_the_store_ends_for_its_failed_node_is_not_lost(monkeypatch, is_stopped, runs):
+    started = []
+    monkeypatch.setattr(outage_server, "time", SimpleNamespace(sleep=lambda _: None))
+
+    def run_store():
+        started.append(True)
+        if len(started) > 1:
+            return
+        try:
+            local_nodes.end_store()
+        finally:
+            if is_stopped:
+                signal.raise_signal(signal.SIGTERM)
+            raise StartAgain("The node must stop.")
+
+    with signals.remembering_stops():
+        outage_server.StandIn(Settings()).keep_trying(run_store)
+    assert len(started) == runs
