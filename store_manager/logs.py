@@ -105,7 +105,9 @@ def _console_renderer() -> Any:
 
 def _is_not_needless_advice(record: logging.LogRecord) -> bool:
     """Leave out the nodes' advice against wide batches, which are by design, and for a repair, which follows anyway."""
-    meant = r"Server warning: (Unlogged batch covering|Batch for \[\w+\.location_sums\]|When increasing replication)"
+    # Long texts take the batch of an import a little past the warning's 5 KiB. Cassandra refuses one only at 50 KiB.
+    large_batch = r"Batch for \[\w+\.location_sums\]|Batch for \[[^]]+\] is of size \d{4},"
+    meant = rf"Server warning: (Unlogged batch covering|{large_batch}|When increasing replication)"
     return not re.match(meant, record.getMessage())
 
 

@@ -47,9 +47,10 @@ def test_an_exception_stays_on_its_line_and_libraries_log_in_the_same_format_the
 
 
 def test_a_node_s_warnings_are_logged_except_its_advice_on_batches_that_are_meant() -> None:
-    large = "Batch for [shop.{}] is of size 5685, exceeding specified threshold of 5120 by 565."
-    shown = ("Read 1 live rows and 2000 tombstone cells", large.format("orders"))
-    hidden = ("Unlogged batch covering 11 partitions detected", large.format("location_sums"))
+    large = "Batch for [shop.{}] is of size {}, exceeding specified threshold of 5120 by some."
+    shown = ("Read 1 live rows and 2000 tombstone cells", large.format("orders", 25685))
+    hidden = ("Unlogged batch covering 11 partitions detected", large.format("location_sums", 25685))
+    hidden += (large.format("changes", 7352), large.format("changes, shop.search_terms", 5200))
     hidden += ("When increasing replication factor you need to run a full (-full) repair",)
     events = events_of(
         f"for text in {hidden + shown}:\n"
