@@ -12,6 +12,8 @@ from pathlib import Path
 from store_manager.hosting.node import jars, java, nodes
 
 RECIPE = Path(__file__).parent
+JAVA = java.find_bundled() or java.find_java()
+"""A system's Java has links to files outside its folder, which the image would lack."""
 
 
 def gather(jars_directory: Path, context: Path) -> None:
@@ -20,7 +22,7 @@ def gather(jars_directory: Path, context: Path) -> None:
     (context / "jars").mkdir(parents=True)
     for jar in locked:
         shutil.copy2(jar, context / "jars")
-    shutil.copytree(java.find_java().parents[1], context / "java", symlinks=True)
+    shutil.copytree(JAVA.parents[1], context / "java", symlinks=True)
     for name in ("Dockerfile", "docker-entrypoint.sh", "logback.xml"):
         shutil.copy2(RECIPE / name, context)
     agent = next(jar.name for jar in locked if jar.name.startswith(nodes.JAVA_AGENT_PREFIX))
@@ -32,7 +34,7 @@ def options(agent: str) -> list[str]:
     return [
         f"-javaagent:/opt/cassandra/lib/{agent}",
         *nodes.SMALL_STACK,
-        *java.list_flags(java.find_java()),
+        *java.list_flags(JAVA),
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",  # as in the lab: these nodes end before the second compiler pays off
         "-XX:+ExitOnOutOfMemoryError",

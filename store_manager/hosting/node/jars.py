@@ -218,10 +218,16 @@ def update_lock_file(release: releases.Release) -> int:
     with tempfile.TemporaryDirectory() as cache:
         context = _open_registry(Path(cache))
         inputs, dependencies = context.resolver.resolve([context.create_dependency(release.coordinates)])
-        jars = sorted((_lock(one.artifact) for one in inputs + dependencies), key=lambda jar: jar.coordinates)
+        artifacts = [_override(context, release, one.artifact) for one in inputs + dependencies]
+        jars = sorted(map(_lock, artifacts), key=lambda jar: jar.coordinates)
     header = "# Written by `python -m store_manager.hosting.node.jars lock`: coordinates, checksum, bytes.\n"
     release.lock_file.write_text(header + "".join(f"{jar.line}\n" for jar in jars), encoding="utf-8")
     return len(jars)
+
+
+def _override(context: MavenContext, release: releases.Release, artifact: Artifact) -> Artifact:
+    coordinates = release.overrides.get(f"{artifact.groupId}:{artifact.artifactId}")
+    return context.create_dependency(coordinates).artifact if coordinates else artifact
 
 
 def _lock(artifact: Artifact) -> Jar:

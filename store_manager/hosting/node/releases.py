@@ -11,12 +11,16 @@ from store_manager.errors import NodeError
 
 @dataclass(frozen=True)
 class Release:
-    """A release of Cassandra, with its preferred Java first. `settings` are added to those that every node has."""
+    """A release of Cassandra, with its preferred Java first. `settings` are added to those that every node has.
+
+    `overrides` maps the `group:artifact` of a dependency to the coordinates of the jar that is locked in its place.
+    """
 
     version: str
     lock_file: Path
     java_versions: tuple[int, ...]
     settings: dict[str, object] = field(default_factory=dict, compare=False)
+    overrides: dict[str, str] = field(default_factory=dict, compare=False)
 
     @property
     def name(self) -> str:
@@ -29,7 +33,13 @@ class Release:
         return f"org.apache.cassandra:cassandra-all:{self.version}"
 
 
-DEFAULT = Release("4.1.10", Path(__file__).with_name("jars.lock"), (11, 21))
+DEFAULT = Release(
+    "4.1.10",
+    Path(__file__).with_name("jars.lock"),
+    (11, 21),
+    # Its own lz4 has CVE-2025-12183 and CVE-2025-66566. This is the one of Cassandra 5.0.9.
+    overrides={"org.lz4:lz4-java": "at.yawk.lz4:lz4-java:1.10.1"},
+)
 """Apache does not support 4.1 on Java 21, which is only for platforms without Java 11."""
 
 CASSANDRA_5 = Release(

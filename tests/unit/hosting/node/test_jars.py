@@ -181,6 +181,21 @@ def test_the_lock_file_names_every_jar_once_and_no_address(release, count) -> No
     assert "//" not in release.lock_file.read_text(encoding="utf-8")
 
 
+@pytest.mark.parametrize("release", releases.RELEASES.values())
+def test_the_lock_file_has_only_the_mended_lz4_and_every_override(release) -> None:
+    locked = jars.read_lock_file(release)
+    assert [jar.group for jar in locked if jar.artifact == "lz4-java"] == ["at.yawk.lz4"]
+    assert set(release.overrides.values()) <= {jar.coordinates for jar in locked}
+
+
+def test_a_former_jar_stays_for_a_rollback_but_is_not_on_the_class_path(registry: Registry, tmp_path: Path) -> None:
+    kept = registry.put("kept", b"both versions use it")
+    _, former = _fetch(tmp_path, kept, registry.put("former", b"faulty"))
+    class_path = _fetch(tmp_path, kept, registry.put("mended", b"mended"))
+    assert [jar.read_bytes() for jar in class_path] == [b"both versions use it", b"mended"]
+    assert former.read_bytes() == b"faulty"
+
+
 def test_a_line_of_the_lock_file_is_read_as_it_was_written() -> None:
     for jar in (Jar("g", "a", "", "1", "ab", 3), Jar("g", "a", "linux", "1", "ab", 3)):
         assert Jar.parse(jar.line) == jar
