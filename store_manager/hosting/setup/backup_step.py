@@ -17,7 +17,8 @@ from store_manager import clocks
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.hosting.run import local_nodes, scheduled_backups
-from store_manager.hosting.system import env_edits, restore_sheet
+from store_manager.hosting.setup import disk_step
+from store_manager.hosting.system import attached_disks, env_edits, restore_sheet
 from store_manager.maintenance.backups import dated_backups, disk_marker, files, generations, saving, storages
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.services.system import backup_records
@@ -43,28 +44,50 @@ class Choice:
     made_at: datetime
 
 
-def choose(questions: Questions, settings: Settings, given: str | None, *, needs_sheet: bool) -> Choice | None:
+def choose(
+    questions: Questions, settings: Settings, given: str | None, *, shop_address: str, needs_sheet: bool
+) -> Choice | None:
     """Return a storage that has accepted a file, or None if the backups stay as they are. It saves no setting."""
     present = settings.backup_to
     is_settled = given is None and present and settings.backup_public_keys and not needs_sheet
+    if is_settled:
+        disk_step.look_after(questions, present)
     if is_settled and not questions.confirm(f"Backups go to {present}. Change that, or the sheet?", default=False):
         return None
     while True:
-        question = "Where do backups go? A folder on another disk, s3://BUCKET/FOLDER, or none"
-        address = (given or questions.text(question, present or "none")).strip()
-        if address.lower() in ("", "none", "no", "n"):
+        address, disks = (given.strip(), []) if given else _ask_for_place(questions, present)
+        if address.lower() in disk_step.NONE:
             if present:
                 click.echo(f"Backups still go to {present}. To end them, remove BACKUP_TO from .env.")
             else:
                 click.echo("Without backups, a fire, a theft or a dead disk costs all products, sales and gift cards.")
             return None
         try:
+            disk = None if given else disk_step.read_number(address, disks)
+            if disk:
+                address = str(disk_step.provide_folder(questions, disk, shop_address, present))
+            elif not storages.is_remote(address):
+                address = str(disk_step.prepare_folder(questions, Path(address).expanduser().absolute()))
             return _try_storage(settings, ask_for_storage(questions, settings, address))
         except StoreError as error:
             if not questions.is_asking:
                 raise
             click.echo(error.message)
             given = None
+
+
+def _ask_for_place(questions: Questions, present: str) -> tuple[str, list[attached_disks.Disk]]:
+    """Return the answer, and the disks that a number in it refers to."""
+    if not questions.is_asking:
+        return present, []
+    while True:
+        disks = disk_step.show_disks(attached_disks.list_disks())
+        if not disks:
+            click.echo("To back up to a USB disk, connect it now, and answer `list`.")
+        places = "A disk's number, a folder" if disks else "A folder on another disk"
+        answer = questions.text(f"Where do backups go? {places}, s3://BUCKET/FOLDER, or none", present or "none")
+        if answer.lower() != "list":
+            return answer, disks
 
 
 def ask_for_storage(questions: Questions, settings: Settings, address: str) -> dict[str, str]:

@@ -23,7 +23,15 @@ from store_manager.hosting.network import (
 )
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import deployments, local_nodes, startup
-from store_manager.hosting.setup import backup_step, invitations, launcher, restore_step, restore_trial
+from store_manager.hosting.setup import (
+    backup_step,
+    disk_step,
+    invitations,
+    launcher,
+    machine_checks,
+    restore_step,
+    restore_trial,
+)
 from store_manager.hosting.system import env_edits, restore_sheet, systemd
 from store_manager.settings import Settings, format_value, load, trials
 from store_manager.settings.declarations import is_loopback
@@ -65,11 +73,14 @@ def setup(
     restore = _Restore(source.strip(), key, confirm, skip, keep_keys) if source else None
     if restore and trial is None:
         trial = restore_trial.ask(questions)
+    if not trial:
+        machine_checks.warn()
 
     if restore and trial:
         wizard.try_restore(before, restore, is_running=is_running)
     elif code is not None:
         invitations.join(code, before, is_running=is_running)
+        disk_step.look_after(questions, load().backup_to)
         invitations.start(autostart=autostart)
     elif restore:
         wizard.restore_shop(before, restore, is_running=is_running)
@@ -113,13 +124,19 @@ class _Wizard:
         if any(option is not None for option in (self.name, self.address, self.backup_to)):
             raise click.UsageError("A trial has no name, address or backups. Leave those options out.")
         restore_trial.require_spare_folder(before, is_running=is_running)
-        with restore_step.opening(self.questions, before, restore.source, restore.key) as found:
+        with (
+            disk_step.reaching_backups(self.questions, restore.source, is_trial=True) as source,
+            restore_step.opening(self.questions, before, source, restore.key) as found,
+        ):
             link = restore_trial.restore(found, self.nodes, restore.confirm, restore.skip, keep_keys=restore.keep_keys)
         restore_trial.finish(link, self.nodes, starts=self.autostart)
 
     def restore_shop(self, before: Settings, restore: _Restore, *, is_running: bool) -> None:
         """Make this machine the server of a backup's shop. Its backups go on as before, if the backup says how."""
-        with restore_step.opening(self.questions, before, restore.source, restore.key) as found:
+        with (
+            disk_step.reaching_backups(self.questions, restore.source, is_trial=False) as source,
+            restore_step.opening(self.questions, before, source, restore.key) as found,
+        ):
             restore_step.confirm_replacement(self.questions, found, self.nodes, is_running=is_running)
             settings = _take_over(self.questions, before, found, self.nodes, self.name, self.address)
             deployment = deployments.choose(self.nodes)
@@ -128,7 +145,7 @@ class _Wizard:
                     deployment, connected, found.backup, restore.confirm, restore.skip, keep_keys=restore.keep_keys
                 )
         has_backups = found.shop is not None and bool(settings.backup_to)
-        backups = self._choose_backups(settings) if self.backup_to or not has_backups else None
+        backups = self._choose_backups(settings, settings.store_address) if self.backup_to or not has_backups else None
         self._finish(settings, {}, backups, is_running=False)
 
     def set_up_shop(self, before: Settings, *, is_running: bool) -> None:
@@ -139,10 +156,12 @@ class _Wizard:
         shared_name = _keep_name(before, self.name, self.address)
         values |= shared_name or _choose_address(self.questions, before, values, self.name, self.address)
         values["PRINTERS"] = _ask_for_printers(self.questions, before)
-        self._finish(before, values, self._choose_backups(before), is_running=is_running)
+        self._finish(before, values, self._choose_backups(before, values["STORE_ADDRESS"]), is_running=is_running)
 
-    def _choose_backups(self, before: Settings) -> backup_step.Choice | None:
-        return backup_step.choose(self.questions, before, self.backup_to, needs_sheet=not before.store_address)
+    def _choose_backups(self, before: Settings, address: str) -> backup_step.Choice | None:
+        return backup_step.choose(
+            self.questions, before, self.backup_to, shop_address=address, needs_sheet=not before.store_address
+        )
 
     def _finish(
         self, before: Settings, values: dict[str, str], backups: backup_step.Choice | None, *, is_running: bool
@@ -152,6 +171,8 @@ class _Wizard:
             values = values | backups.values
             restore_sheet.write(env_edits.preview(before, values), backups.secret_key)
         settings = _save(before, values) if values else before
+        if backups:
+            disk_step.release_disks(self.questions, settings.backup_to)
         if self.autostart or launcher.Store(self.nodes).is_up_to_date():
             _start(self.questions, settings, self.nodes, backups, renews_unit=self.autostart)
             return

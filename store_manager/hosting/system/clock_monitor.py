@@ -36,6 +36,11 @@ def _ask_systemd(name: str) -> bool:
     return False
 
 
+def has_time_service() -> bool:
+    """Tell whether a service sets this machine's clock. systemd knows some only by their effect."""
+    return _ask_systemd("NTP") or _ask_systemd("NTPSynchronized")
+
+
 def await_network_time() -> None:
     """Give a machine that has just booted some time to set its clock. A shop must also start without a network."""
     deadline_s = time.monotonic() + NETWORK_TIME_TIMEOUT_S

@@ -87,7 +87,7 @@ def write(settings: Settings, secret_key: str) -> None:
     if not host_names.is_announced(settings.store_address):
         preparations.append(f"Give it the address {settings.store_address} in your router.")
     if not is_remote:
-        preparations.append(f"Mount the backups' disk, so that they are in {settings.backup_to}.")
+        preparations.append(f"Connect the backups' disk. If it is a network share, mount it for {settings.backup_to}.")
     elif settings.backup_s3_tls_ca:
         preparations.append(f"Export BACKUP_S3_TLS_CA with the path of your copy of {settings.backup_s3_tls_ca}.")
     text = _TEXT.format(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shlex
 import shutil
@@ -22,8 +23,12 @@ if TYPE_CHECKING:
 UNITS = Path("/etc/systemd/system")
 NAME = "store-manager.service"
 INHIBITOR = "store-manager-awake.service"
+DISK = "store-manager-disk.service"
 FIRST_LINE = "# Written by `store-manager autostart`.\n"
 ASK_TIMEOUT_S = 5
+
+_DISK_HEADING = "# Written by `store-manager setup` for the shop in "
+_TO_START = "start the store with this machine"
 
 NO_LINK = "LAB_NO_LINK"
 """With this variable, `run` prints no owner's link. Under the unit, the link would stay in the journal."""
@@ -133,7 +138,7 @@ def _fill_in(folder: Path, *, mounts: str, user: str, environment: str, command:
 
 def is_outdated(folder: Path) -> bool:
     """Tell whether the shop of this folder has a unit that an older version wrote."""
-    return NAME in list_units(folder) and not _FIXED_LINES.issubset(_read_installed().splitlines())
+    return NAME in list_units(folder) and not _FIXED_LINES.issubset(read_installed().splitlines())
 
 
 def advise_renewal(folder: Path, settings: Settings) -> str | None:
@@ -150,7 +155,7 @@ def renew(folder: Path, *, restarts: bool) -> None:
 
     Its user, variables and command stay, because this terminal may have other ones.
     """
-    own_lines = [line for line in _read_installed().splitlines() if line not in _FIXED_LINES]
+    own_lines = [line for line in read_installed().splitlines() if line not in _FIXED_LINES]
 
     def read(name: str) -> str:
         return " ".join(line.partition("=")[2] for line in own_lines if line.startswith(f"{name}="))
@@ -164,7 +169,7 @@ def renew(folder: Path, *, restarts: bool) -> None:
     )
     _load(NAME, unit)
     if restarts:
-        _administer("systemctl", "restart", NAME)
+        administer("systemctl", "restart", NAME)
 
 
 def _quote(text: str) -> str:
@@ -179,13 +184,34 @@ def is_active_for(folder: Path) -> bool:
 
 def list_units(folder: Path) -> list[str]:
     """Return the installed units that were written for the shop of this folder, in the order in which they stop."""
-    service = _read_installed()
+    service = read_installed()
     is_own = service.startswith(FIRST_LINE) and find_other_folder(folder) is None
     names = [NAME] if is_own else []
     # The inhibitor names no folder. It belongs to the service, or to nobody once that is gone.
-    if (is_own or not service) and _read_installed(INHIBITOR).startswith(_INHIBITOR_UNIT.splitlines()[0]):
+    if (is_own or not service) and read_installed(INHIBITOR).startswith(_INHIBITOR_UNIT.splitlines()[0]):
         names.append(INHIBITOR)
+    if (disk_folder := find_disk_folder()) and os.path.realpath(disk_folder) == os.path.realpath(folder):
+        names.append(DISK)
     return names
+
+
+def describe_disk_heading(folder: Path) -> str:
+    """Return the first line of the unit that mounts the backup disk of a folder's shop."""
+    return _DISK_HEADING + json.dumps(str(folder))
+
+
+def find_disk_folder() -> Path | None:
+    """Return the folder of the shop whose backup disk the installed unit mounts."""
+    heading = read_installed(DISK).partition("\n")[0]
+    try:
+        return Path(json.loads(heading.removeprefix(_DISK_HEADING)))
+    except ValueError:
+        return None
+
+
+def is_running() -> bool:
+    """Tell whether this machine runs systemd."""
+    return _ask("show", "--property=Version")
 
 
 def find_other_folder(folder: Path) -> Path | None:
@@ -196,7 +222,7 @@ def find_other_folder(folder: Path) -> Path | None:
 
 def find_variable(name: str) -> str | None:
     """Return the value that the installed unit gives to an environment variable."""
-    lines = [line.partition("=")[2] for line in _read_installed().splitlines() if line.startswith("Environment=")]
+    lines = [line.partition("=")[2] for line in read_installed().splitlines() if line.startswith("Environment=")]
     with suppress(ValueError):  # somebody has left a quote open
         assignments = [word.replace("%%", "%").partition("=") for line in lines for word in shlex.split(line)]
         return {variable: value for variable, _, value in assignments}.get(name)
@@ -239,20 +265,20 @@ def write(unit: str, output: Path) -> None:
 
 def install(unit: str, folder: Path) -> None:
     """Install and enable the unit, and start it again. Raises DeploymentInvalid with the reason why it can't."""
-    if not _ask("show", "--property=Version"):
+    if not is_running():
         raise DeploymentInvalid("this machine does not run systemd")
-    present, other = _read_installed(), _find_folder()
+    present, other = read_installed(), _find_folder()
     if present and not present.startswith(FIRST_LINE):
         raise DeploymentInvalid(f"{UNITS / NAME} exists, and was not written by this program")
     if other and other != folder and os.path.lexists(other):
         raise DeploymentInvalid(f"{UNITS / NAME} starts the shop in {other}")
-    _enable_and_restart(NAME, unit)
+    enable_and_restart(NAME, unit)
 
 
 def install_inhibitor() -> None:
     """Keep the machine from sleeping whenever the store's unit runs. Raises DeploymentInvalid."""
-    if _read_installed(INHIBITOR) != _INHIBITOR_UNIT or not is_inhibitor_active():
-        _enable_and_restart(INHIBITOR, _INHIBITOR_UNIT)
+    if read_installed(INHIBITOR) != _INHIBITOR_UNIT or not is_inhibitor_active():
+        enable_and_restart(INHIBITOR, _INHIBITOR_UNIT)
 
 
 def is_inhibitor_active() -> bool:
@@ -260,50 +286,52 @@ def is_inhibitor_active() -> bool:
     return _ask("is-active", "--quiet", INHIBITOR)
 
 
-def _load(name: str, unit: str) -> None:
-    if _read_installed(name) != unit:
+def _load(name: str, unit: str, purpose: str = _TO_START) -> None:
+    if read_installed(name) != unit:
         with tempfile.NamedTemporaryFile("wb", buffering=0) as file:
             file.write(unit.encode())
-            _administer("install", "--mode=644", file.name, str(UNITS / name))
-    _administer("systemctl", "daemon-reload")
+            administer("install", "--mode=644", file.name, str(UNITS / name), purpose=purpose)
+    administer("systemctl", "daemon-reload", purpose=purpose)
 
 
-def _enable_and_restart(name: str, unit: str) -> None:
-    _load(name, unit)
-    _administer("systemctl", "enable", "--quiet", name)
-    _administer("systemctl", "restart", name)
+def enable_and_restart(name: str, unit: str, *, purpose: str = _TO_START) -> None:
+    """Install a unit, and start it now and at every boot. Raises DeploymentInvalid."""
+    _load(name, unit, purpose)
+    administer("systemctl", "enable", "--quiet", name, purpose=purpose)
+    administer("systemctl", "restart", name, purpose=purpose)
 
 
 def stop(folder: Path) -> None:
     """Stop the unit if it is that of this folder, also between two of its starts. Raises DeploymentInvalid."""
-    if _find_folder() == folder and _ask("show", "--property=Version"):
-        _administer("systemctl", "stop", NAME)
+    if _find_folder() == folder and is_running():
+        administer("systemctl", "stop", NAME)
 
 
 def enable() -> None:
     """Let the store's unit start at boot again, if somebody has disabled it. Raises DeploymentInvalid."""
     if not _ask("is-enabled", "--quiet", NAME):
-        _administer("systemctl", "enable", "--quiet", NAME)
+        administer("systemctl", "enable", "--quiet", NAME)
 
 
 def restart() -> None:
     """Stop the store's unit if it runs, and start it. Raises DeploymentInvalid."""
-    _administer("systemctl", "restart", NAME, purpose="restart the store")
+    administer("systemctl", "restart", NAME, purpose="restart the store")
 
 
 def remove(names: list[str]) -> None:
     """Stop these units and delete them. After a failure, a second call finishes that. Raises DeploymentInvalid."""
     purpose = "remove the store's units"
     for name in names:
-        _administer("systemctl", "disable", "--quiet", "--now", name, purpose=purpose)
-    _administer("rm", "-f", "--", *(str(UNITS / name) for name in names), purpose=purpose)
-    _administer("systemctl", "daemon-reload", purpose=purpose)
+        administer("systemctl", "disable", "--quiet", "--now", name, purpose=purpose)
+    administer("rm", "-f", "--", *(str(UNITS / name) for name in names), purpose=purpose)
+    administer("systemctl", "daemon-reload", purpose=purpose)
     for name in names:
         if _ask("is-failed", "--quiet", name):  # systemd would list it until the next boot
-            _administer("systemctl", "reset-failed", name, purpose=purpose)
+            administer("systemctl", "reset-failed", name, purpose=purpose)
 
 
-def _read_installed(name: str = NAME) -> str:
+def read_installed(name: str = NAME) -> str:
+    """Return the text of a unit, or nothing if it is not installed."""
     try:
         return (UNITS / name).read_text(encoding="utf-8", errors="replace")
     except OSError:
@@ -312,7 +340,7 @@ def _read_installed(name: str = NAME) -> str:
 
 def _find_folder() -> Path | None:
     """Return the working directory of the installed unit."""
-    line = _read_installed().partition("\nWorkingDirectory=")[2].partition("\n")[0]
+    line = read_installed().partition("\nWorkingDirectory=")[2].partition("\n")[0]
     return Path(line.replace("%%", "%")) if line else None
 
 
@@ -326,7 +354,8 @@ def as_root(*command: str, purpose: str) -> tuple[str, ...]:
     return command if os.geteuid() == 0 else ("sudo", f"--prompt=To {purpose}, type the password of %p: ", *command)
 
 
-def _administer(*command: str, purpose: str = "start the store with this machine") -> None:
+def administer(*command: str, purpose: str = _TO_START) -> None:
+    """Run a command as root. Raises DeploymentInvalid."""
     command = as_root(*command, purpose=purpose)
     try:
         subprocess.run(command, check=True)  # noqa: S603 - no shell, and no word of the user's

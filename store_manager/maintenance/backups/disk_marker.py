@@ -39,11 +39,12 @@ def is_at_hand(storage: storages.Storage) -> bool:
     if not isinstance(storage, storages.Folder):
         return True
     with suppress(StoreError):
-        return not _is_bare(storage.list_names())
+        return not is_bare(storage.list_names())
     return False
 
 
-def _is_bare(names: list[str]) -> bool:
+def is_bare(names: list[str]) -> bool:
+    """Tell whether these files of a folder have neither the mark nor a backup."""
     return MARK not in names and not dated_backups.list_keyspaces(names)
 
 
@@ -63,10 +64,10 @@ def require_disk(folder: storages.Folder) -> None:
     former_mount_point = Path(machine_files.BACKUP_MOUNT_POINT.find() or "/")
     # The mount point itself may have backups, which version 1.2.0 wrote while the disk was missing.
     is_unmounted = is_known and _find_mount_point(folder) in former_mount_point.parents
-    if is_unmounted or (was_used and _is_bare(names)):
+    if is_unmounted or (was_used and is_bare(names)):
         raise BackupDiskMissing(
-            f"The disk of {folder} is missing: connect and mount it. If you have replaced it, run "
-            "`store-manager backup --new-disk` once"
+            f"The disk of {folder} is missing: connect it. For a new disk, run `make setup`. If you mount that disk "
+            "yourself, run `store-manager backup --new-disk` once"
         )
     _mark(folder)
 

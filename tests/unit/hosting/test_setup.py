@@ -28,8 +28,8 @@ from store_manager.hosting.network import (
     shop_certificates,
 )
 from store_manager.hosting.run import startup
-from store_manager.hosting.setup import launcher
-from store_manager.hosting.system import env_edits
+from store_manager.hosting.setup import launcher, machine_checks
+from store_manager.hosting.system import attached_disks, clock_monitor, env_edits
 from store_manager.hosting.system import systemd as units
 from store_manager.hosting.upgrade import trial_run
 from store_manager.settings import Settings, load
@@ -56,6 +56,9 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path / "shop")
     monkeypatch.setattr(mdns, "require_free", require_free)
     monkeypatch.setattr(units, "UNITS", tmp_path)
+    monkeypatch.setattr(attached_disks, "list_disks", list)
+    monkeypatch.setattr(clock_monitor, "_ask_systemd", lambda _: True)
+    monkeypatch.setattr(machine_checks, "measure_flush_s", lambda _: 0.0)
     monkeypatch.setattr(ports, "find_address", lambda *_: None)
     monkeypatch.setattr(launcher.presence, "is_ready", lambda _: False)
     return tmp_path / "shop"
