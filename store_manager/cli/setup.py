@@ -52,6 +52,8 @@ def setup(
     It writes .env, makes the shop's certificate, and installs a systemd unit, for which it uses sudo. Run it again to
     change an answer or to get a new link: data, keys and other settings stay.
 
+    It offers to mount a disk for the backups, but not with --yes. It never formats one.
+
     For a new place of the backups, it writes restore-sheet.txt. That sheet has all that --restore asks for.
     """
     if source is not None and not source.strip():

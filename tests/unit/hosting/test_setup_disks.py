@@ -13,7 +13,7 @@ from unittest.mock import Mock
 import pytest
 
 from store_manager.hosting.run import scheduled_backups
-from store_manager.hosting.setup import invitations, machine_checks, restore_trial
+from store_manager.hosting.setup import folder_access, invitations, machine_checks, restore_trial
 from store_manager.hosting.system import attached_disks, clock_monitor, disk_mounts, restore_sheet
 from store_manager.hosting.system import systemd as units
 from store_manager.maintenance.backups import disk_marker
@@ -179,6 +179,22 @@ def test_a_folder_of_root_becomes_the_owner_s_unless_it_has_other_files(machine,
     assert ("sudo chown" in set_up("--backup-to", disk, *QUIET).output, systemd()) == (True, [])
     assert "Make it yours" in answer(str(disk), "y").output
     assert (systemd()[0], load().backup_to) == (f"chown {os.getuid()}:{os.getgid()}", str(disk))
+
+
+def test_a_folder_is_created_on_another_disk_but_never_in_a_bare_mount_point(machine, monkeypatch):
+    mounted, bare = machine.plug("Mounted"), machine.root / "bare"
+    bare.mkdir()
+    assert ("Create" in answer(f"{bare}/shop", "none").output, list(bare.iterdir())) == (False, [])
+    monkeypatch.setattr(folder_access, "is_on_other_disk", lambda path: path == mounted)
+    answer(f"{mounted}/shop", "y")
+    assert load().backup_to == f"{mounted}/shop"
+
+
+def test_a_disk_that_is_connected_late_is_listed(machine, monkeypatch):
+    machine.plug("Late")
+    monkeypatch.setattr(attached_disks, "list_disks", Mock(side_effect=[[], machine.list_disks()]))
+    output = answer("List", "none").output
+    assert output.index("answer `list`") < output.index("1. Late")
 
 
 @pytest.mark.parametrize("is_trial", [False, True])
