@@ -17,8 +17,8 @@ from store_manager.hosting.system import clock_monitor
 if TYPE_CHECKING:
     from pathlib import Path
 
-FLUSHES_PER_SALE = 22
-"""A sale waits for these, one after the other. A conditional write has four, and some of its writes share theirs."""
+FLUSHES_PER_SALE = 4 * 4 + 6
+"""The simplest sale has four conditional writes, which wait for four flushes each, and six plain writes."""
 
 MAX_SALE_S = 0.5
 MAX_FLUSHES, MAX_MEASURING_S = 15, 1.0
