@@ -49,7 +49,7 @@ from store_manager.services.catalogue import logos
 from store_manager.services.indexes import legacy_search
 from store_manager.services.system import backup_records, store_id, upgrades
 from store_manager.services.till_records import seals
-from store_manager.services.upkeep import currency_changes, jobs
+from store_manager.services.upkeep import currency_changes, jobs, outage_watch
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -158,6 +158,7 @@ def create_app(
         connector.start()
     if connects and has_jobs and database is None:
         jobs.start(jobs.list_jobs(settings, access_keys), connector.require)
+        outage_watch.start(connector.require)
     return app
 
 

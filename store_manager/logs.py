@@ -1,7 +1,7 @@
 """Configures logging: one line for each event on standard error, as JSON for machines or text for people.
 
 An event has a static name, and its data in fields. Every line that is logged during a request has the request's id. The
-logs of libraries have the same format.
+logs of libraries have the same format. Under the shop's systemd unit, an event is a sentence with its priority instead.
 """
 
 from __future__ import annotations
@@ -12,12 +12,15 @@ import re
 import sys
 from contextvars import ContextVar
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 import orjson
 import structlog
 
-from store_manager import clocks
+from store_manager import clocks, log_outages, log_sentences
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.utils import journald
+from store_manager.utils.journald import Priority
 
 if TYPE_CHECKING:
     from collections.abc import MutableMapping
@@ -34,12 +37,21 @@ caller: ContextVar[str | None] = ContextVar("caller", default=None)
 muted_warnings: set[str] = set()
 """The names or reasons of the warnings that this process does not log, because the operator has been told."""
 
+_DETAILS = frozenset(("request", "statement_prepared_late", "read_lowered"))
+"""The events that the journal shows only with LOG_LEVEL=DEBUG."""
+
+_TOLD_OTHERWISE = re.compile(r"cassandra\.(cluster|connection|pool|io)\b|_granian\S* Unexpected exit from worker")
+"""The same for these loggers and messages of libraries, because the store tells of an outage in its own words."""
+
 
 def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
     """Log the events of this level and above in the whole process; the format is `json` or `console`.
 
     Once it `is_final`, no later call changes anything, and each line costs less.
     """
+    if journald.is_wanted():
+        _configure_journal(level, is_final=is_final)
+        return
     render: list[Any] = (
         [structlog.processors.format_exc_info, _write_json]
         if log_format == "json"
@@ -58,11 +70,57 @@ def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
             processors=[structlog.stdlib.ProcessorFormatter.remove_processors_meta, *render],
         )
     )
+    _log_libraries(handler, level)
+
+
+def _log_libraries(handler: logging.Handler, level: str) -> None:
     handler.addFilter(_is_not_needless_advice)
     handler.addFilter(partial(_is_not_repeated_failure, {}))
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(max(logging.WARNING, logging.getLevelNamesMapping()[level]))
+
+
+def _configure_journal(level: str, *, is_final: bool) -> None:
+    journald.take_over_stderr()
+    structlog.configure(
+        processors=[_complete, partial(_write_to_journal, Priority[level])],
+        wrapper_class=structlog.make_filtering_bound_logger(logging.getLevelNamesMapping()[level]),
+        cache_logger_on_first_use=is_final,
+    )
+    _log_libraries(_JournalHandler(Priority[level]), level)
+
+
+def _write_to_journal(lowest: Priority, _: Any, level: str, event: MutableMapping[str, Any]) -> NoReturn:
+    """Write an event of the store. A warning that is logged while the database's error is handled goes to the watch."""
+    priority = Priority.DEBUG if event["event"] in _DETAILS else Priority[level.upper()]
+    handled, attached = sys.exception(), event.get("exc_info")
+    error = handled if attached is True else attached
+    watch = log_outages.watch
+    if watch and priority is Priority.WARNING and isinstance(handled, DatabaseUnavailable | OutcomeUnknown):
+        watch.hold(log_sentences.describe(event))
+        priority = Priority.DEBUG
+    if priority <= lowest:
+        journald.write(log_sentences.describe(event, error), priority)
+    raise structlog.DropEvent
+
+
+class _JournalHandler(logging.Handler):
+    """Writes the records of libraries to the journal."""
+
+    def __init__(self, lowest: Priority) -> None:
+        super().__init__()
+        self._lowest = lowest
+
+    def emit(self, record: logging.LogRecord) -> None:
+        message = record.getMessage()
+        is_detail = _TOLD_OTHERWISE.match(f"{record.name} {message}")
+        priority = Priority.DEBUG if is_detail else Priority.__members__.get(record.levelname, Priority.WARNING)
+        if priority <= self._lowest:
+            first, _, rest = message.partition("\n")
+            error = record.exc_info[1] if record.exc_info else None
+            event = {"event": first, "logger": record.name, "detail": rest}
+            journald.write(log_sentences.describe(event, error), priority)
 
 
 class _LineWriter:

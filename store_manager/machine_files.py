@@ -441,6 +441,12 @@ ALARM_MAILED = Note(NOTES, "{}.mailed", LENIENT_TEXT, is_durable=False, reset=Re
 """It exists, empty, once the alarm of this code was mailed."""
 LANGUAGE = Note(NOTES, "language", LENIENT_TEXT, is_durable=False, reset=Reset.NEVER)
 """The shop's language, for a mail without a database."""
+DATABASE_OUTAGE = Mark(NOTES, "database-outage", reset=Reset.NEVER)
+"""The journal has a warning that the database does not respond, and no line about the end of that."""
+NODE_OUTAGE = Mark(NOTES, "node-outage", reset=Reset.NEVER)
+"""The same for a node that has ended."""
+SHORT_ADDRESS_SERVED = Mark(NOTES, "short-address", reset=Reset.NEVER)
+"""The running store listens at port 80."""
 
 SHOP_ADDRESS = Note(NOTES, "store-{}", LENIENT_TEXT, is_durable=False, reset=Reset.WITH_SHOP)
 """The address of the shop with this number of nodes. It shows that the shop had data, even if its folder is lost."""

@@ -19,6 +19,7 @@ import click
 
 from store_manager import __version__
 from store_manager.errors import StoreError
+from store_manager.utils import journald
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -110,6 +111,7 @@ class Commands(click.Group):
         if args[0] == "run" and sys.platform != "win32":
             from store_manager.hosting.system.version_switch import pausing_for_upgrades  # noqa: PLC0415 - no other command needs it
 
+            journald.take_over_stderr()
             ctx.with_resource(pausing_for_upgrades())
         return super().resolve_command(ctx, args)
 

@@ -366,6 +366,11 @@ class Settings:
         "Name or address at which `run` serves a shop's devices over HTTPS; `store-manager setup` writes it",
         matching(r"[a-z0-9]+([.-]+[a-z0-9]+)*", "a name in lowercase letters, such as shop.local, or an IPv4 address"),
     )
+    short_address: str = _declare(
+        "",
+        "With `on`, that name alone leads to the shop, by port 80; `store-manager setup` writes it, unless it is `off`",
+        one_of("on", "off"),
+    )
     store_certificates: str = _declare(
         str(machine_files.CERTIFICATES.inside(machine_files.DEFAULT_HOME).path),
         "Folder with the root certificate of that address",

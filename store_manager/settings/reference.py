@@ -29,7 +29,10 @@ _GROUPS = {
     "SCHEMA_BEHIND": "The schema",
     "STORE_CURRENCY": "The shop",
     "SMTP_HOST": "E-mail\n\n[Send e-mail](../how-to/mail.md) has the steps.",
-    "LOG_LEVEL": "The log",
+    "LOG_LEVEL": (
+        "The log\n\nThe systemd unit of `store-manager setup` sets the variable `LOG_STYLE=journal`. The store then "
+        "writes sentences with their syslog priority,\nwhatever `LOG_FORMAT` says, and requests have the level DEBUG."
+    ),
 }
 """The heading before a setting, with what holds for all that follow."""
 

@@ -10,13 +10,15 @@ import click
 from rich.console import Console
 from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
+from store_manager.utils import journald
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
 LINE_EVERY_S = 10
 """How often the rows are counted aloud if the output is not a terminal."""
 
-console = Console(stderr=True, highlight=False)
+console = Console(stderr=True, highlight=False, soft_wrap=journald.is_wanted())
 
 
 @contextmanager

@@ -18,6 +18,7 @@ from tests.support.browser.browsers import served
 from tests.support.browser.till_driver import booked, open_counter, orders_of, pay, scan
 from tests.support.shop.staff import OTHER_PIN, PIN, Team, new_browser, reopen
 from tests.support.shop.tills import configured_shop
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.repeats
 
@@ -53,7 +54,7 @@ def answer_as(store_id):
 
 def test_the_first_page_needs_no_other_file_and_notices_when_the_store_can_be_reached(page, site):
     plain = Flask(__name__, template_folder=WEB / "templates", static_folder=None)
-    plain.add_url_rule("/", "first", lambda: first_page.respond(site.address))
+    plain.add_url_rule("/", "first", lambda: first_page.respond(site.address, leads_to_till=True))
     site.line.is_cut = True
     with served(plain) as address:
         page.resize(390)
@@ -62,6 +63,9 @@ def test_the_first_page_needs_no_other_file_and_notices_when_the_store_can_be_re
         page.check("first-page")
         site.line.mend()
         page.see("Cet appareil fait confiance au serveur")
+        assert page.driver.current_url.startswith(address), "a new device stays, and reads the next step"
+        page.driver.get(address)
+        until(lambda: page.driver.current_url.startswith(f"{site.address}/"))
 
 
 @pytest.mark.usefixtures("reopened")

@@ -21,11 +21,17 @@ TRUST_PATH = "/trusted"
 """The page can fetch this over HTTPS only once the device trusts the shop's root."""
 
 
-def respond(store_url: str) -> Response:
-    """Return the whole page for the store at this HTTPS address. It needs no database."""
+def respond(store_url: str, *, leads_to_till: bool = False) -> Response:
+    """Return the whole page for the store at this HTTPS address. It needs no database.
+
+    With `leads_to_till`, a device that trusts the store already goes on to the till.
+    """
     style = "".join((STATIC / name).read_text("utf-8") for name in ("shop/shop.css", "first-page/first-page.css"))
     script = (STATIC / "first-page" / "first-page.js").read_text("utf-8")
-    page = PAGE.respond(style=style, script=script, store_url=store_url, trust_url=store_url + TRUST_PATH)
+    till_url = f"{store_url}/counter" if leads_to_till else ""
+    page = PAGE.respond(
+        style=style, script=script, store_url=store_url, trust_url=store_url + TRUST_PATH, till_url=till_url
+    )
     page.headers["Content-Security-Policy"] = (
         f"default-src 'none'; script-src {_name_hash(script)}; style-src {_name_hash(style)}; img-src data:; "
         f"connect-src {store_url}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"

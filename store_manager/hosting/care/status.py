@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from store_manager import __version__, clocks, machine_files
 from store_manager.hosting.care import faults, installations, last_backups, phases
 from store_manager.hosting.care.phases import Phase
-from store_manager.hosting.network import interfaces, owner_links, presence
+from store_manager.hosting.network import interfaces, owner_links, presence, short_address
 from store_manager.hosting.system import systemd, version_switch
 from store_manager.services.system import alarms, machine_states
 from store_manager.utils import parallel
@@ -170,7 +170,7 @@ def _list_reminders(installation: Installation, seen: Observation) -> Iterator[s
 def _list_facts(settings: Settings, seen: Observation, backup: LastBackup) -> dict[str, str]:
     facts = {"Address": f"{owner_links.find_url(settings)}/"}
     if settings.store_address:
-        facts["New devices"] = settings.first_page_url
+        facts["New devices"] = short_address.find_first_page(settings)
         facts["This machine"] = ", ".join(interfaces.list_addresses())
     machines = machine_states.find(settings)
     if machines and machines.members and seen.is_running:

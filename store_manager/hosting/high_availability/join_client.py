@@ -60,10 +60,14 @@ class JoiningMachine:
         for other, port in endpoints:
             if not peer_api.accepts(other, port):
                 raise DeploymentInvalid(f"This machine can't reach the shop's at {other}:{port}. {ALLOW_PORTS}")
-        joined = env_edits.preview(settings, self._shop["settings"])
+        joined = self.preview(settings)
         ports.choose(joined, joined.http_host)
         if not mdns.is_found(joined):
             raise DeploymentInvalid(f"This machine does not find {self.shop} by multicast DNS. {ALLOW_PORTS}")
+
+    def preview(self, settings: Settings) -> Settings:
+        """Return these settings with the shop's address and port."""
+        return env_edits.preview(settings, self._shop["settings"])
 
     def join(self, before: Settings, own: dict[str, str]) -> Membership:
         """Use up the code, and write the shop's keys and settings, with these of this machine."""

@@ -5,14 +5,14 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
-import click
-
 from store_manager.services.system import alarms, machine_states
 from store_manager.services.system.machine_states import (
     GrowthStep,
     Machine,
     Machines,
 )
+from store_manager.utils import journald
+from store_manager.utils.journald import Priority
 
 if TYPE_CHECKING:
     from store_manager.hosting.high_availability.cluster_view import View
@@ -57,7 +57,7 @@ class Reporter:
             self._published = state
         if (sentence := state.describe()) != self._said and view.works(view.me):
             self._said = sentence
-            click.echo(sentence, err=True)
+            journald.say(sentence, Priority.WARNING if state.up < state.count else Priority.INFO)
 
     def _raise_alarms(self, view: View) -> None:
         faults = {one: fault for one in view.roster.members if (fault := self._find_lasting_fault(view, one))}

@@ -7,8 +7,6 @@ from concurrent.futures import Future
 from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING
 
-import click
-
 from store_manager.hosting.high_availability import commands, leader_tasks, rounds
 from store_manager.hosting.high_availability.heartbeat import read_uptime_s
 from store_manager.hosting.high_availability.round_state import State
@@ -17,6 +15,7 @@ from store_manager.hosting.system import background_tasks
 from store_manager.schema.replications import write_replication
 from store_manager.services.system import alarms
 from store_manager.settings import load
+from store_manager.utils import journald
 
 if TYPE_CHECKING:
     from store_manager.hosting.high_availability.cluster_view import View
@@ -63,7 +62,7 @@ class RoundRunner:
                 self._child, heartbeat.has_task = None, False
                 self._cleanup.close()
             case commands.LogFailure(reason):
-                click.echo(f"The copying between the machines was interrupted, and is tried again: {reason}", err=True)
+                journald.say(f"The copying between the machines was interrupted, and is tried again: {reason}")
             case commands.SetAlarm(""):
                 alarms.end(heartbeat.settings, "COPYING_FAILED")
             case commands.SetAlarm(detail):

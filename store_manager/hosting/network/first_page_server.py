@@ -5,18 +5,22 @@ This application has no other route and no database, so nothing else can cross t
 
 from __future__ import annotations
 
+import errno
 import socket
 import threading
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from socketserver import BaseRequestHandler, TCPServer, ThreadingMixIn
 from typing import TYPE_CHECKING, Any
 from wsgiref.simple_server import WSGIRequestHandler, WSGIServer
 
+import click
 from flask import Flask, Response
 
 import store_manager
+from store_manager import machine_files
 from store_manager.controllers.access import first_page
+from store_manager.hosting.network import short_address
 from store_manager.hosting.server.main import find_address
 
 if TYPE_CHECKING:
@@ -30,10 +34,10 @@ SILENCE_TIMEOUT_S = 10
 POLL_S = 0.1
 
 
-def create_app(store_url: str, root_pem: str) -> Flask:
-    """Return the application with the two routes."""
+def create_app(store_url: str, root_pem: str, *, leads_to_till: bool = False) -> Flask:
+    """Return the application with the two routes. With `leads_to_till`, a known device leaves the page at once."""
     app = Flask(__name__, static_folder=None, template_folder=Path(store_manager.__file__).parent / "web" / "templates")
-    app.add_url_rule("/", "first-page", lambda: first_page.respond(store_url))
+    app.add_url_rule("/", "first-page", lambda: first_page.respond(store_url, leads_to_till=leads_to_till))
     app.add_url_rule("/shop.crt", "root", lambda: Response(root_pem, content_type="application/x-x509-ca-cert"))
 
     @app.errorhandler(404)
@@ -50,10 +54,49 @@ def create_app(store_url: str, root_pem: str) -> Flask:
 
 @contextmanager
 def serving(settings: Settings, root: Identity) -> Iterator[None]:
-    """Serve in the background, at the port after HTTP_PORT. Raises AddressError."""
-    port = settings.first_page_port
-    with BoundedServer(find_address(settings.http_host, port), port, _Handler) as server:
-        server.set_app(create_app(settings.store_url, root.certificate_pem))
+    """Serve in the background, at the port after HTTP_PORT. Raises AddressError.
+
+    It also serves the short address, if that is on. If it can't, it only warns.
+    """
+    address = find_address(settings.http_host, settings.first_page_port)
+    with ExitStack() as stack:
+        app = create_app(settings.store_url, root.certificate_pem)
+        stack.enter_context(_listening(address, settings.first_page_port, app))
+        _mark_short_address(is_served=False)  # a store that was killed has left its mark
+        if short_address.is_wanted(settings):
+            app = create_app(settings.store_url, root.certificate_pem, leads_to_till=True)
+            try:
+                stack.enter_context(_listening(address, short_address.PORT, app))
+            except OSError as error:
+                click.echo(f"Warning: {_explain(error)}. {short_address.describe_loss(settings)}", err=True)
+            else:
+                _mark_short_address(is_served=True)
+                stack.callback(_mark_short_address, is_served=False)
+        yield
+
+
+def _explain(error: OSError) -> str:
+    if error.errno == errno.EADDRINUSE:
+        return f"another program uses port {short_address.PORT}"
+    if error.errno == errno.EACCES:
+        return f"without its systemd unit, the store may not use port {short_address.PORT}"
+    return f"port {short_address.PORT} can't be used ({error.strerror})"
+
+
+def _mark_short_address(*, is_served: bool) -> None:
+    mark = machine_files.SHORT_ADDRESS_SERVED
+    with suppress(OSError):  # a full disk must not stop the store
+        if is_served:
+            mark.path.parent.mkdir(parents=True, exist_ok=True)
+            mark.path.touch()
+        else:
+            mark.delete()
+
+
+@contextmanager
+def _listening(address: str, port: int, app: Flask) -> Iterator[None]:
+    with BoundedServer(address, port, _Handler) as server:
+        server.set_app(app)
         threading.Thread(target=server.serve_forever, args=(POLL_S,), name="plain-http", daemon=True).start()
         try:
             yield

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import click
 import segno
 
-from store_manager.hosting.network import host_names, interfaces, shop_certificates
+from store_manager.hosting.network import host_names, interfaces, shop_certificates, short_address
 from store_manager.services.access.keys import LINK_MINUTES
 
 if TYPE_CHECKING:
@@ -30,7 +30,8 @@ def show(settings: Settings, link: str, *, may_pause: bool = False) -> None:
     if not settings.store_address:
         _show_code(f"Open this within {LINK_MINUTES} minutes to sign in as the owner. It works once.", link)
         return
-    _show_code("1. Scan this with the tablet, and install the shop's certificate.", settings.first_page_url)
+    first_page_url = short_address.find_first_page(settings)
+    _show_code("1. Scan this with the tablet, and install the shop's certificate.", first_page_url)
     fingerprint = shop_certificates.read_root(settings).fingerprint
     _say("The tablet must show this SHA-256 fingerprint. If it shows another, remove that certificate.")
     _say(f"  {fingerprint[:48]}\n  {fingerprint[48:]}")

@@ -7,6 +7,7 @@ import time
 from collections import Counter
 from typing import TYPE_CHECKING, Self
 
+from store_manager import log_outages
 from store_manager.errors import NodeError
 from store_manager.hosting.node import processes
 from store_manager.maintenance.node_files.errors import DataDamaged, damage_error
@@ -37,10 +38,8 @@ class Supervisor:
     If a node is broken and can't be spared, it calls `on_failure`, and raises `NodeError` with the reason at the exit.
     """
 
-    def __init__(
-        self, cluster: LocalCluster, spare: int, on_progress: Callable[[str], None], on_failure: Callable[[], None]
-    ) -> None:
-        self._cluster, self._spare, self._on_progress, self._on_failure = cluster, spare, on_progress, on_failure
+    def __init__(self, cluster: LocalCluster, spare: int, on_failure: Callable[[], None]) -> None:
+        self._cluster, self._spare, self._on_failure = cluster, spare, on_failure
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._watch, name="supervisor", daemon=True)
         self._restarts = Counter[int]()
@@ -113,7 +112,9 @@ class Supervisor:
             self._restart(node)
 
     def _restart(self, node: Node) -> None:
-        self._on_progress(f"Cassandra on {node.address} has ended, and is started again. Its log is {node.log_path}")
+        log_outages.tell_of_node(
+            f"Cassandra on {node.address} has ended, and is started again. Its log is {node.log_path}", is_down=True
+        )
         self._starting = node
         try:
             self._cluster.start(node.number)
@@ -129,4 +130,5 @@ class Supervisor:
         self._restarted_s[node.number] = time.monotonic()
         if not self._stopping.is_set():
             reason = self._reasons.get(node.number)
-            self._on_progress(reason.message if reason else f"Cassandra on {node.address} answers again.")
+            text = reason.message if reason else f"Cassandra on {node.address} answers again."
+            log_outages.tell_of_node(text, is_down=reason is not None)

@@ -31,7 +31,7 @@ from store_manager.maintenance import clock_reset
 from store_manager.maintenance.backups import saving
 from store_manager.services.events import watermark
 from store_manager.services.system import upgrades
-from store_manager.utils import signals
+from store_manager.utils import journald, signals
 from store_manager.utils.clock_records import read_clocks, to_moment
 
 if TYPE_CHECKING:
@@ -102,7 +102,7 @@ def _catch_up(watch: clock_monitor.Watch, settings: Settings) -> None:
             if lag_s <= MAX_WAIT_S:
                 time.sleep(clock_monitor.POLL_S)
                 continue
-            click.echo("The clock went back, so the store rewrites its data. The tills sell offline.", err=True)
+            journald.say("The clock went back, so the store rewrites its data. The tills sell offline.")
             with watch.changing() as record:
                 record.set_back_from_s, watch.peak_s = max(record.set_back_from_s, record.written_s), 0
             try:

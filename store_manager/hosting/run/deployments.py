@@ -32,6 +32,7 @@ from store_manager.services.shop import regions
 from store_manager.services.upkeep import currency_changes, finishing_upgrades
 from store_manager.settings import trials
 from store_manager.settings.replication import replication_warnings
+from store_manager.utils import journald
 from store_manager.utils.progress import console, showing_steps
 
 if TYPE_CHECKING:
@@ -313,7 +314,7 @@ class MemberMachine(SingleMachine):
             raise error
         if isinstance(error, NodeAway):
             raise MachineStopped("This version has to change the shop's tables, which needs all machines.") from error
-        click.echo(f"This machine serves without changing the shop's tables. {error.message}", err=True)
+        journald.say(f"This machine serves without changing the shop's tables. {error.message}")
 
     def is_auditor(self) -> bool:
         """Ask the heartbeat, because only the leading machine audits."""

@@ -108,7 +108,7 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
             with closing(connections.open_database(own)) as database:
                 factor = database.replication_factor()  # an existing shop keeps its own, whatever the setting says
             console.print(f"With replication factor {factor}, {connections.describe_survival(own, nodes, factor)}.")
-        with Supervisor(cluster, (factor - 1) // 2, say, end_store):
+        with Supervisor(cluster, (factor - 1) // 2, end_store):
             yield own
         _note_if_unsold(cluster, own)
 

@@ -110,7 +110,7 @@ def _started(heartbeat: Heartbeat, attempt: NodeAttempt, view: View, settings: S
         attempt.node = cluster.member_node
         with _guarded(attempt), local_nodes.started(cluster):
             heartbeat.node, attempt.has_started = MemberClient(cluster.node(1)), True
-            with Supervisor(cluster, 0, local_nodes.say, local_nodes.end_store):
+            with Supervisor(cluster, 0, local_nodes.end_store):
                 while not attempt.may_serve:
                     time.sleep(POLL_S)
                 connected = load()

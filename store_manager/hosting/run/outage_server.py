@@ -21,7 +21,8 @@ from store_manager.hosting.server import main as server
 from store_manager.maintenance.node_files.errors import DataDamaged
 from store_manager.schema.errors import TRANSIENT_ERRORS
 from store_manager.services.system import alarms
-from store_manager.utils import signals
+from store_manager.utils import journald, signals
+from store_manager.utils.journald import Priority
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -40,6 +41,7 @@ class StandIn:
     def __init__(self, settings: Settings) -> None:
         self._settings, self._pause_s = settings, FIRST_PAUSE_S
         self._process: BaseProcess | None = None
+        self._has_told = False
 
     def keep_trying(self, run_store: Callable[[], None]) -> None:
         """Run the store until it ends for another reason than its node. It must call `make_way` before it serves."""
@@ -69,9 +71,12 @@ class StandIn:
 
     def _step_in(self, error: StoreError) -> None:
         code = error.code if error.code in alarms.OUTAGES else "DATABASE_STOPPED"
+        is_told = self._has_told or not alarms.is_open(code)  # a new alarm is an error in the journal
+        self._has_told = True
         alarms.begin(self._settings, code, error.message)
         alarms.end(self._settings, *set(alarms.OUTAGES) - {code})
-        click.echo(f"Error: {error.message}\nMeanwhile the back office says why, and the tills sell offline.", err=True)
+        text = f"Error: {error.message}\nMeanwhile the back office says why, and the tills sell offline."
+        journald.say(text, Priority.INFO if is_told else Priority.ERROR)
         if not (self._process and self._process.is_alive()):
             process = multiprocessing.get_context("spawn").Process(target=_serve, args=(self._settings,))
             process.start()

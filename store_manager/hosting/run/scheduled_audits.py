@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 import threading
 import time
 from contextlib import closing, contextmanager
@@ -17,6 +16,7 @@ from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit import nightly
 from store_manager.maintenance.backups import marks
 from store_manager.services.system import alarms
+from store_manager.utils import journald
 from store_manager.utils.clock_records import to_moment
 
 if TYPE_CHECKING:
@@ -155,10 +155,10 @@ def _await_audit(settings: Settings, stopping: threading.Event, spans: list[tupl
                 if stopping.wait(1):
                     return False
     except OSError as error:
-        sys.stderr.write(f"The audit did not start: {error}\n")
+        journald.say(f"The audit did not start: {error}")
         return False
     if audit.failure:
-        sys.stderr.write(f"The audit did not finish: {audit.failure}\n")
+        journald.say(f"The audit did not finish: {audit.failure}")
     return not audit.failure
 
 

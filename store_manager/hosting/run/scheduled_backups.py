@@ -23,6 +23,7 @@ from store_manager.maintenance.backups.targets import Target
 from store_manager.models import MODELS
 from store_manager.schema import comparisons, migrations, own_tables
 from store_manager.services.system import alarms, backup_records, upgrades
+from store_manager.utils import journald
 from store_manager.utils.progress import showing_rows
 
 if TYPE_CHECKING:
@@ -59,7 +60,7 @@ def save_before_upgrade(deployment: Deployment, settings: Settings, confirmed: t
         if own_tables.is_keyspace_empty(database):
             return
         if not saving.is_possible(database):
-            click.echo("This store is too old for a backup, so it is upgraded without one.", err=True)
+            journald.say("This store is too old for a backup, so it is upgraded without one.")
         elif _needs_upgrade(deployment, database, settings, confirmed):
             click.echo(f"The store was backed up before its upgrade: {_save_here(database, settings)}", err=True)
 
@@ -111,6 +112,7 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
             raise _StoreEnds
 
     settings, failures = schedule.settings, 0
+    trouble = journald.Trouble()
     while not stopping.is_set():
         awaits_disk = any(alarm.code == "BACKUP_DISK_MISSING" for alarm in alarms.list_open(settings))
         try:
@@ -121,11 +123,12 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
                 elif (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(
                     end_if_stopping
                 ):
+                    trouble.end("The backups work again.")
                     failures = 0
                     if not alarms.list_open(settings):
                         data_copies.remove_expired()
         except Exception as error:  # noqa: BLE001 - whatever failed, the next backup must be tried
-            click.echo(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error}", err=True)
+            trouble.begin(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error}")
             if isinstance(error, BackupDiskMissing):
                 alarms.begin(settings, "BACKUP_DISK_MISSING", error.message)
             elif (failures := failures + 1) >= MAX_FAILURES:

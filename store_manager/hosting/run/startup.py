@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import logs, readiness
+from store_manager import log_outages, logs, readiness
 from store_manager.database import connections
-from store_manager.hosting.network import owner_links, qr_codes
+from store_manager.hosting.network import owner_links, qr_codes, short_address
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import (
     busy_ports,
@@ -35,11 +35,15 @@ from store_manager.schema.syncs import describe_progress, sync
 from store_manager.services.system import upgrades
 from store_manager.services.upkeep import alarm_mails
 from store_manager.settings import Settings, load
+from store_manager.utils import journald
 from store_manager.utils.progress import console, showing_steps
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from store_manager.hosting.run.deployments import Deployment
     from store_manager.maintenance.backups.targets import Target
+    from store_manager.schema.runner import SyncProgress
 
 IS_RESTORED = "LAB_IS_RESTORED"
 """With this variable, the restart after an upgrade does not repeat --restore."""
@@ -70,6 +74,8 @@ def run(
     parent_watch.hang_up_with_terminal()
     is_on_terminal = sys.stderr.isatty()
     settings = load(log_format="console", log_level="WARNING") if is_on_terminal else load()
+    if journald.is_wanted():  # the start of the nodes logs, too
+        _log_only_warnings(settings)
     if renewal := systemd.advise_renewal(Path.cwd(), settings):
         click.echo(f"Warning: {renewal}", err=True)
     # These can fail, so they come before the nodes, which take long to start.
@@ -88,6 +94,7 @@ def run(
             nonlocal backup, upgrade_backup
             if not backup:
                 deployment.require_same_shop(settings)
+            log_outages.forget()
             with early_worker.started(settings) as worker, deployment.running_nodes(settings) as connected:
                 if backup:
                     restore_shop(deployment, connected, backup, confirm, skip, keep_keys=keep_keys)
@@ -113,7 +120,7 @@ def _serve(
     upgrade_backup: bool,
 ) -> None:
     """Prepare the store on its running nodes, and serve until it ends."""
-    logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
+    _log_only_warnings(settings)
     deployment.mute_explained_warnings(settings)
     try:
         if upgrade_backup:
@@ -132,6 +139,10 @@ def _serve(
         scheduled_audits.scheduled(deployment, settings),
     ):
         server.serve(settings, worker)
+
+
+def _log_only_warnings(settings: Settings) -> None:
+    logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
 
 
 def _may_show_link(settings: Settings) -> bool:
@@ -178,7 +189,7 @@ def sync_schema(deployment: Deployment, settings: Settings, confirmed: tuple[str
                 settings,
                 # This store's own server starts later.
                 options=SyncOptions(confirmed=confirmed, servers_stopped=deployment.is_only_server()),
-                on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}"),
+                on_progress=_summarizing(report),
             )
         if synced.was_empty:
             deployment.replicate_system_keyspaces(database, settings)
@@ -192,16 +203,33 @@ def sync_schema(deployment: Deployment, settings: Settings, confirmed: tuple[str
             deployment.finish_upgrade()
 
 
+def _summarizing(report: Callable[[str], None]) -> Callable[[SyncProgress], None]:
+    """Return what shows the progress of a sync. Where each step would be a line, all new tables and types share one."""
+    has_tables = False
+
+    def show(progress: SyncProgress) -> None:
+        nonlocal has_tables
+        text = describe_progress(progress)
+        if console.is_terminal or not text.startswith(("create table ", "create type ")):
+            report(f"Schema: {text}")
+        elif not has_tables:
+            has_tables = True
+            report("Schema: create the tables")
+
+    return show
+
+
 def _announce(deployment: Deployment, settings: Settings, link: str | None) -> None:
     """Print the store's address as soon as it is ready, and the owner's link if there is one."""
     url, started_s, is_slow = owner_links.find_url(settings), time.monotonic(), False
     while not readiness.is_ready(settings):
         if not is_slow and time.monotonic() - started_s >= SLOW_START_S:
             is_slow = True
-            console.print(f"The store is still starting. {url}/readyz says what it waits for.", soft_wrap=True)
+            journald.say(f"The store is still starting. {url}/readyz says what it waits for.")
         time.sleep(SLOW_POLL_S if is_slow else POLL_S)
     memory.return_free_memory()
-    console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
+    hint = "" if journald.is_wanted() else "   (Ctrl-C stops it)"
+    console.print(f"The store is ready: [bold]{url}/[/bold]{hint}", soft_wrap=True)
     if deployment.is_only_server() and not settings.backup_to:
         console.print("This machine has the only copy of the data.")
     if restore_sheet.PATH.exists() and not os.environ.get(systemd.NO_LINK):  # else `setup` says so
@@ -209,4 +237,4 @@ def _announce(deployment: Deployment, settings: Settings, link: str | None) -> N
     if link:
         qr_codes.show(settings, link)
     elif settings.store_address:
-        console.print(f"A new device begins at {settings.first_page_url}", soft_wrap=True)
+        console.print(f"A new device begins at {short_address.find_first_page(settings)}", soft_wrap=True)

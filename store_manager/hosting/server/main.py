@@ -68,6 +68,10 @@ class PortInUse(AddressError):
     """Another process listens at the configured address."""
 
 
+class PortForbidden(AddressError):
+    """This process lacks the privilege for a port below 1024."""
+
+
 def serve(
     settings: Settings, early_worker: EarlyWorker | None = None, *, has_database: bool = True, has_jobs: bool = True
 ) -> None:
@@ -154,7 +158,7 @@ def find_address(host: str, port: int) -> str:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind(address)
     except OSError as error:
-        kind_of_error = PortInUse if error.errno == errno.EADDRINUSE else AddressError
+        kind_of_error = {errno.EADDRINUSE: PortInUse, errno.EACCES: PortForbidden}.get(error.errno or 0, AddressError)
         raise kind_of_error(f"Cannot listen at {host}:{port}: {_explain(error)}") from error
     return str(address[0])
 

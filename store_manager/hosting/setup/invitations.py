@@ -21,7 +21,7 @@ from store_manager.hosting.high_availability import (
     peer_api,
     shared_settings,
 )
-from store_manager.hosting.network import host_names, interfaces, presence
+from store_manager.hosting.network import host_names, interfaces, presence, short_address
 from store_manager.hosting.node import resources
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.setup import launcher, restore_step
@@ -138,7 +138,7 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
     joining.check(settings, machine_files.HOME.path.resolve())
     if former or is_superseded:
         restore_step.set_aside(1)
-    membership = joining.join(load(), own)
+    membership = joining.join(load(), own | short_address.choose(joining.preview(settings)))
     machine_files.SHOP_ADDRESS.named(1).delete()
     disk_marker.expect_disk(load().backup_to)
     click.echo(f"This is now {membership.member} of {load().store_address}.")

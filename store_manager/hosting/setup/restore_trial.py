@@ -49,7 +49,8 @@ def restore(
         removal.remove(former_trial)
     private_files.write(machine_files.RESTORE_TRIAL, f"{found.backup}\n")
     values = {name: value for name, value in (found.shop.values if found.shop else {}).items() if name in CARRIED}
-    values |= {"HTTP_HOST": interfaces.LOOPBACK, "HTTP_PORT": str(ports.choose(load(), interfaces.LOOPBACK))}
+    port = ports.choose(load(), interfaces.LOOPBACK, gets_unit=False)
+    values |= {"HTTP_HOST": interfaces.LOOPBACK, "HTTP_PORT": str(port)}
     env_edits.update(machine_files.ENV_FILE.path, values)
     deployment = deployments.choose(nodes)
     with deployment.running_nodes(load()) as connected:

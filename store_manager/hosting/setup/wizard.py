@@ -20,6 +20,7 @@ from store_manager.hosting.network import (
     presence,
     qr_codes,
     shop_certificates,
+    short_address,
 )
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import deployments, local_nodes, startup
@@ -167,12 +168,14 @@ class _Wizard:
         self, before: Settings, values: dict[str, str], backups: backup_step.Choice | None, *, is_running: bool
     ) -> None:
         """Save the new settings and those of new backups. Then start the store, or say how to do that."""
+        shortening = short_address.choose(env_edits.preview(before, values))
         if backups:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
             values = values | backups.values
-            restore_sheet.write(env_edits.preview(before, values), backups.secret_key)
+            restore_sheet.write(env_edits.preview(before, values | shortening), backups.secret_key)
         settings = _save(before, values) if values else before
         if backups:
             disk_step.release_disks(self.questions, settings.backup_to)
+        settings = _save_without_restart(settings, shortening)
         if self.autostart or launcher.Store(self.nodes).is_up_to_date():
             _start(self.questions, settings, self.nodes, backups, renews_unit=self.autostart)
             return
@@ -203,7 +206,28 @@ def _start(
         if choice is None or backup_step.try_backup(store.settings, choice):
             backup_step.hand_over_sheet(questions)
         if presence.is_ready(settings):  # else this machine still waits for the shop's data
+            _tell_short_address(settings)
             qr_codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
+
+
+def _tell_short_address(settings: Settings) -> None:
+    if short_address.is_served(settings):
+        click.echo(f"The name alone leads to the shop: type {short_address.url_of(settings)} into a device's browser.")
+    elif short_address.is_wanted(settings):
+        click.echo(
+            f"Warning: the running store does not have port {short_address.PORT}. "
+            f"{short_address.describe_loss(settings)} `make restart` tries that port again.",
+            err=True,
+        )
+
+
+def _save_without_restart(settings: Settings, values: dict[str, str]) -> Settings:
+    """Save what can wait for the store's next start. A newer date of `.env` would restart a machine that sells."""
+    if values:
+        former = ENV.stat()
+        env_edits.update(ENV, values)
+        os.utime(ENV, ns=(former.st_atime_ns, former.st_mtime_ns))
+    return env_edits.preview(settings, values)
 
 
 def _take_over(

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import __version__, clocks, machine_files
 from store_manager.hosting import private_files
-from store_manager.hosting.network import host_names
+from store_manager.hosting.network import host_names, short_address
 from store_manager.maintenance.backups import encryption, storages
 from store_manager.maintenance.backups.errors import BackupInvalid
 
@@ -53,7 +53,7 @@ If one of three machines is left, it may have newer data. First type in its stor
 
 4. Answer its questions. If the machine is really lost, it is no trial.
 {answers}
-5. On a tablet, open the till as on every day, such as from the home screen.
+5. On a tablet, open the till as on every day, such as from the home screen.{short_address}
    Scan the second QR code from there, and choose a new PIN.
 6. In "Staff and devices", give new PINs, and make a code for each other tablet.
    The old access keys no longer work: make new ones, such as for a web shop.
@@ -95,11 +95,18 @@ def write(settings: Settings, secret_key: str) -> None:
         version=__version__,
         day=f"{clocks.system_time():%Y-%m-%d}",
         preparations="".join(f"\n   {one}" for one in preparations),
+        short_address=_mention_short_address(settings),
         source=_find_source(),
         arguments=quote_arguments("--restore", settings.backup_to),
         answers="".join(f"\n   {label}:\n   {answer}\n" for label, answer in answers.items()),
     )
     private_files.write(machine_files.RESTORE_SHEET, text)
+
+
+def _mention_short_address(settings: Settings) -> str:
+    return (
+        f"\n   Or type {short_address.url_of(settings)} into its browser." if short_address.is_wanted(settings) else ""
+    )
 
 
 def _find_source() -> str:

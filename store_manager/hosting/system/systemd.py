@@ -46,6 +46,7 @@ StartLimitIntervalSec=0
 User={user}
 WorkingDirectory={folder}
 Environment={environment}
+Environment=LOG_STYLE=journal
 ExecStart={command}
 Restart=always
 RestartSec=15

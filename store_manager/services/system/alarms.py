@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 import structlog
 
 from store_manager import machine_files
+from store_manager.utils import journald
 
 if TYPE_CHECKING:
     from store_manager.settings import Settings
@@ -74,6 +75,8 @@ def end(settings: Settings, *codes: str) -> None:
     if not settings.store_address:
         return
     for code in codes:
+        if journald.is_wanted() and is_open(code):
+            journald.say(f"The alarm {code} has ended.", journald.Priority.INFO)
         machine_files.ALARM.named(code).take_from_environment()
         discard(code)
 

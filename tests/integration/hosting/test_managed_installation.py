@@ -71,7 +71,10 @@ def find_free_ports():
 def test_an_owner_gets_in_by_the_two_codes_and_stays_in_while_the_certificate_is_renewed(settings, tmp_path):
     database = {name: value for name, value in to_environment(settings).items() if name.startswith("CASSANDRA")}
     own = {"HTTP_HOST": "127.0.0.1", "HTTP_PORT": str(find_free_ports()), "INVOCATION_ID": "", "SUDO_USER": "root"}
-    options = {"cwd": tmp_path, "env": os.environ | database | own | {"LAB_HOME": str(tmp_path)}}
+    options = {
+        "cwd": tmp_path,
+        "env": os.environ | database | own | {"LAB_HOME": str(tmp_path), "SHORT_ADDRESS": "off"},
+    }
     program, log = [sys.executable, "-c", SCRIPT], tmp_path / "run.log"
     subprocess.run([*program, "setup", "--yes", "--address", "127.0.0.1", "--no-autostart"], check=True, **options)
     shop, tablet = load(tmp_path), requests.Session()

@@ -51,7 +51,7 @@ class Nodes(Cluster):
 
 def test_a_node_that_died_is_restarted_and_one_that_a_lab_killed_is_not(home, monkeypatch):
     cluster = Nodes(home, 3).begin(monkeypatch)
-    with supervisor.Supervisor(cluster, 1, print, pytest.fail):
+    with supervisor.Supervisor(cluster, 1, pytest.fail):
         cluster.kill(1)
         cluster.alive.remove(2)
         until(lambda: 2 in cluster.alive)
@@ -63,7 +63,7 @@ def test_a_node_that_keeps_failing_ends_the_store_with_the_reason(home, monkeypa
     cluster.alive.clear()
     with (
         pytest.raises(NodeError, match=r"down after 3 restarts\.\nThe disk is too full"),
-        supervisor.Supervisor(cluster, 0, print, ended.set),
+        supervisor.Supervisor(cluster, 0, ended.set),
     ):
         until(ended.is_set)
 
@@ -71,7 +71,7 @@ def test_a_node_that_keeps_failing_ends_the_store_with_the_reason(home, monkeypa
 def test_a_broken_node_does_not_end_a_store_that_works_without_it(home, monkeypatch):
     cluster, ended = Nodes(home, 3).begin(monkeypatch, broken={3}), threading.Event()
     cluster.alive.remove(3)
-    with supervisor.Supervisor(cluster, 1, print, ended.set):
+    with supervisor.Supervisor(cluster, 1, ended.set):
         until(lambda: len(cluster.started) > 5 or ended.is_set())
     assert not ended.is_set()
 

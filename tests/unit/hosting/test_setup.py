@@ -1,11 +1,15 @@
 """`store-manager setup`, as far as it starts no store and sends no multicast."""
 
+import errno
 import os
 import shutil
 import socket
 import ssl
 import subprocess
+from contextlib import closing
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from http.client import HTTPConnection
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -13,7 +17,7 @@ import pytest
 from click.testing import CliRunner
 from cryptography import x509
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.cli import main
 from store_manager.errors import SettingError
 from store_manager.hosting.errors import DeploymentInvalid
@@ -26,10 +30,11 @@ from store_manager.hosting.network import (
     qr_codes,
     root_certificate,
     shop_certificates,
+    short_address,
 )
 from store_manager.hosting.run import startup
 from store_manager.hosting.setup import launcher, machine_checks
-from store_manager.hosting.system import attached_disks, clock_monitor, env_edits
+from store_manager.hosting.system import attached_disks, clock_monitor, env_edits, restore_sheet
 from store_manager.hosting.system import systemd as units
 from store_manager.hosting.upgrade import trial_run
 from store_manager.settings import Settings, load
@@ -60,8 +65,14 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.setattr(clock_monitor, "_ask_systemd", lambda _: True)
     monkeypatch.setattr(machine_checks, "measure_flush_s", lambda _: 0.0)
     monkeypatch.setattr(ports, "find_address", lambda *_: None)
+    monkeypatch.setattr(short_address, "PORT", find_free_port())
     monkeypatch.setattr(launcher.presence, "is_ready", lambda _: False)
     return tmp_path / "shop"
+
+
+def find_free_port():
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        return probe.getsockname()[1]
 
 
 def set_up(*arguments, typed=None):
@@ -284,6 +295,90 @@ def test_only_the_units_need_sudo_and_a_new_link_needs_none(systemd):
     assert {"http://lea.local:5001/", "https://lea.local:5000/sign-in#secret"} <= set(lines)
     assert shop_certificates.read_root(load()).fingerprint in "".join(map(str.strip, lines))
     assert systemd() == as_root
+
+
+def serve_first_pages(monkeypatch):
+    """Serve them on loopback, as `run` does."""
+    monkeypatch.setattr(Settings, "first_page_port", find_free_port())
+    settings = replace(load(), http_host="127.0.0.1")
+    return first_page_server.serving(settings, shop_certificates.read_root(settings))
+
+
+def read_page(port, path="/"):
+    with closing(HTTPConnection("127.0.0.1", port)) as connection:
+        connection.request("GET", path)
+        return connection.getresponse().read().decode()
+
+
+@pytest.mark.usefixtures("systemd")
+def test_the_name_alone_leads_to_the_certificate_and_the_till_and_is_printed_while_it_does(monkeypatch):
+    assert "Warning: the running store does not have port" in set_up("--name", "Léa", "--yes").output
+    with serve_first_pages(monkeypatch):
+        assert 'data-till="https://lea.local:5000/counter"' in read_page(short_address.PORT)
+        assert read_page(short_address.PORT, "/shop.crt") == shop_certificates.read_root(load()).certificate_pem
+        assert 'data-till=""' in read_page(load().first_page_port)
+        printed = set_up("--yes").output
+        assert "http://lea.local/" in printed.splitlines()
+        assert "The name alone leads to the shop" in printed
+    assert short_address.find_first_page(load()) == load().first_page_url
+    restore_sheet.write(load(), "KEY")
+    assert "type http://lea.local/ into" in restore_sheet.PATH.read_text()
+
+
+def test_a_shop_of_an_older_version_gets_the_short_address_and_keeps_its_port_and_keeps_selling(folder, systemd):
+    (folder / ".env").write_text("HTTP_PORT=7443\nSHORT_ADDRESS=off\n")
+    set_up("--name", "Léa", "--yes")
+    assert load().short_address == "off"
+    (folder / ".env").write_text((folder / ".env").read_text().replace("SHORT_ADDRESS=off\n", ""))
+    before, changed_ns = systemd(), (folder / ".env").stat().st_mtime_ns
+    assert set_up("--yes").exit_code == 0
+    assert (folder / ".env").stat().st_mtime_ns == changed_ns, "a store that is older than its .env is restarted"
+    assert (load().short_address, load().http_port, systemd()) == ("on", 7443, before)
+
+
+def test_setup_leaves_the_port_to_a_program_that_has_it():
+    with socket.create_server(("127.0.0.1", short_address.PORT)):
+        done = set_up("--name", "Léa", *QUIET)
+    assert (done.exit_code, "Warning: another program uses port" in done.output, load().short_address) == (0, True, "")
+    restore_sheet.write(load(), "KEY")
+    assert "http://lea.local/" not in restore_sheet.PATH.read_text()
+
+
+@pytest.mark.parametrize(("number", "cause"), [(errno.EADDRINUSE, "another program"), (errno.EACCES, "systemd unit")])
+def test_a_store_that_cannot_have_the_port_warns_and_serves(monkeypatch, capsys, number, cause):
+    set_up("--name", "Léa", *QUIET)
+    bind = first_page_server.BoundedServer.server_bind
+
+    def refuse(server):
+        if server.server_address[1] == short_address.PORT:
+            raise OSError(number, os.strerror(number))
+        bind(server)
+
+    monkeypatch.setattr(first_page_server.BoundedServer, "server_bind", refuse)
+    machine_files.NOTES.path.mkdir(parents=True, exist_ok=True)
+    machine_files.SHORT_ADDRESS_SERVED.path.touch()  # by a store that was killed
+    with serve_first_pages(monkeypatch):
+        assert "/shop.crt" in read_page(load().first_page_port)
+        assert short_address.find_first_page(load()) == load().first_page_url
+    assert cause in capsys.readouterr().err
+
+
+def test_the_short_address_never_takes_the_shop_s_own_port():
+    assert not short_address.is_wanted(
+        Settings(store_address="a.local", short_address="on", http_port=short_address.PORT)
+    )
+
+
+def test_a_port_that_only_the_unit_may_use_is_accepted_if_it_is_free(folder, monkeypatch):
+    monkeypatch.setattr(ports, "find_address", Mock(side_effect=ports.PortForbidden("This user may not.")))
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        (folder / ".env").write_text(f"HTTP_PORT={other.getsockname()[1]}\n")
+        assert "the port is in use" in set_up("--name", "Léa", *QUIET).output
+    monkeypatch.setattr(ports, "has_listener", lambda *_: False)
+    (folder / ".env").write_text("HTTP_PORT=443\n")
+    assert (set_up("--name", "Léa", *QUIET).exit_code, load().http_port) == (0, 443)
+    with pytest.raises(ports.PortForbidden):
+        ports.choose(load(), "127.0.0.1", gets_unit=False)
 
 
 def test_a_failed_inhibitor_stops_nothing_and_the_next_setup_adds_it_without_a_restart(systemd, monkeypatch):

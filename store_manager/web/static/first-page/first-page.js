@@ -10,18 +10,20 @@ document.getElementById(kind)?.setAttribute("open", "");
 
 const trust = /** @type {HTMLElement} */ (document.getElementById("trust"));
 
-async function checkTrust() {
-  const { url = "", yes = "" } = trust.dataset;
+/** @param {boolean} isFirst A device that has only just got the certificate stays, and reads the next step. */
+async function checkTrust(isFirst) {
+  const { url = "", yes = "", till = "" } = trust.dataset;
   try {
     await fetch(url, { mode: "no-cors", cache: "no-store", signal: AbortSignal.timeout?.(5 * RETRY_MS) });
+    if (isFirst && till) location.replace(till);
     trust.className = "notice good";
     trust.textContent = yes;
     document.getElementById("trust-help")?.remove();
   } catch {
-    setTimeout(checkTrust, RETRY_MS);
+    setTimeout(() => checkTrust(false), RETRY_MS);
   }
 }
 
-checkTrust();
+checkTrust(true);
 
 export {};
