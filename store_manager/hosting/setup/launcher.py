@@ -88,19 +88,18 @@ class Store:
             click.echo("The store runs, and starts with this machine. `make status` says how it is.")
 
     def _renew_unit(self) -> None:
-        restarts = not member_state.is_shared()  # the other machines may need this one now
-        if restarts:
-            click.echo("The store restarts with a renewed systemd unit. Tills sell offline meanwhile.")
         try:
-            systemd.renew(Path.cwd(), restarts=restarts)
+            systemd.renew(Path.cwd())
         except DeploymentInvalid as error:
             click.echo(f"The systemd unit was not renewed, because {error.message}.")
             return
-        if restarts:
-            with showing_steps("Starting the store"):
-                self._await_ready()
-        else:
-            click.echo("The systemd unit is renewed. It takes effect after `store-manager restart`.")
+        if member_state.is_shared():  # the other machines may need this one now
+            click.echo("The systemd unit is renewed. It takes effect after `make restart`.")
+            return
+        click.echo("The store restarts with a renewed systemd unit. Tills sell offline meanwhile.")
+        systemd.restart()
+        with showing_steps("Starting the store"):
+            self._await_ready()
 
     def _start_unit(self) -> None:
         if not local_nodes.are_used():

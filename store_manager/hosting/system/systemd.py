@@ -151,7 +151,7 @@ def advise_renewal(folder: Path, settings: Settings) -> str | None:
     return f"The store's systemd unit is from an older version. Run {step} again to renew it."
 
 
-def renew(folder: Path, *, restarts: bool) -> None:
+def renew(folder: Path) -> None:
     """Rewrite the installed unit, which takes effect when the store starts again. Raises DeploymentInvalid.
 
     Its user, variables and command stay, because this terminal may have other ones.
@@ -169,8 +169,6 @@ def renew(folder: Path, *, restarts: bool) -> None:
         command=read("ExecStart"),
     )
     _load(NAME, unit)
-    if restarts:
-        administer("systemctl", "restart", NAME)
 
 
 def _quote(text: str) -> str:

@@ -31,14 +31,13 @@ print(*sys.modules)
 PAUSE = """
 import os, sys
 from store_manager.cli import main
-from store_manager.hosting.system import version_switch
 
 def report(*_):
     print(*sys.modules, flush=True)
     os._exit(0)
 
-version_switch._is_paused, os.execve = lambda: True, report
-main(["run"])
+os.execve = report
+main(["run", "--help"])
 """
 
 SWITCH = """
@@ -101,7 +100,12 @@ def test_a_trial_imports_all_that_one_machine_leaves_out(tmp_path):
 def test_a_run_that_begins_during_a_switch_imports_nothing_of_the_store_until_it_starts_again(tmp_path):
     (tmp_path / version_switch.WORK).mkdir()
     (tmp_path / version_switch.PAUSE).touch()
-    [waiting] = list_modules(PAUSE, tmp_path)
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+    with version_switch.locking(tmp_path / version_switch.PAUSE):
+        run = subprocess.Popen([sys.executable, "-c", PAUSE], cwd=tmp_path, **pipes)
+        said = run.stderr.readline()
+    waiting = set(run.communicate()[0].split())
+    assert ("waits" in said, "store_manager.cli" in waiting) == (True, True)
     assert not {"store_manager.cli.run", "store_manager.settings", "cassandra"} & waiting
 
 
