@@ -100,7 +100,9 @@ def _write_crash(_kind: object, error: BaseException, _traceback: object) -> Non
 
 
 def _write_crash_of_thread(crash: Any) -> None:
-    if not isinstance(crash.exc_value, SystemExit):
+    # While a process ends, the database's driver may still try to schedule a task.
+    is_late_task = str(crash.exc_value).startswith("cannot schedule new futures after")
+    if not (is_late_task or isinstance(crash.exc_value, SystemExit)):
         _write_crash(crash.exc_type, crash.exc_value, crash.exc_traceback)
 
 

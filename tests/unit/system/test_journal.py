@@ -106,6 +106,15 @@ fail()
     assert lines.count("<3>  | <6>The shop sells.") == 4
 
 
+def test_a_task_that_comes_too_late_at_a_stop_is_no_error():
+    script = """
+from concurrent.futures import ThreadPoolExecutor
+(pool := ThreadPoolExecutor()).shutdown()
+threading.Thread(target=pool.submit, args=(print,)).start()
+"""
+    assert lines_of(script) == []
+
+
 def test_no_text_can_fake_a_line_or_a_priority(capfdbinary):
     dice = random.Random(1)
     for _ in range(200):
