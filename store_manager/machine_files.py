@@ -450,6 +450,8 @@ SHORT_ADDRESS_SERVED = Mark(NOTES, "short-address", reset=Reset.NEVER)
 
 SHOP_ADDRESS = Note(NOTES, "store-{}", LENIENT_TEXT, is_durable=False, reset=Reset.WITH_SHOP)
 """The address of the shop with this number of nodes. It shows that the shop had data, even if its folder is lost."""
+SHOP_PORT = Note(NOTES, "port", LENIENT_TEXT, is_durable=False, reset=Reset.WITH_LAST_SHOP)
+"""The port by which the tills know the shop: that of its first start, until `setup` confirms another one."""
 WAS_MEMBER = Note(NOTES, "was-member", LENIENT_TEXT, is_durable=False, reset=Reset.NEVER)
 """It keeps `run` from starting an empty shop under the name of one that this machine has left. `reset` writes it."""
 RESTORED_AT = Note(NOTES, "restored-at", LENIENT_TEXT, is_durable=True, reset=Reset.WITH_ONE_NODE_SHOP)

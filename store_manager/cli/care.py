@@ -9,6 +9,7 @@ import textwrap
 import click
 
 from store_manager import logs
+from store_manager.cli import checking
 from store_manager.hosting.care import installations, journal, removal, restarts
 from store_manager.hosting.care.status import Status, examine
 
@@ -20,10 +21,12 @@ MAX_WIDTH = 100
 def status() -> None:
     """Say whether the shop of this folder sells, at which address, when it was backed up, and what needs attention.
 
-    It exits with 0 if all is well, 1 if the shop sells but needs attention, and 3 if the shop does not sell.
+    It exits with 0 if all is well, 1 if the shop sells but needs attention, and 3 if it does not sell or that is
+    not known.
     """
     logs.configure("CRITICAL", "console")
-    found = examine(installations.find())
+    with checking():
+        found = examine(installations.find())
     _show(found)
     if not found.sells:
         sys.exit(DOES_NOT_SELL)

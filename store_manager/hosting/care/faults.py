@@ -88,6 +88,16 @@ def list_network_faults(settings: Settings) -> Iterator[str]:
         yield f"HTTP_HOST is {settings.http_host}, which no other device can reach. Run `make setup` again."
 
 
+def list_port_faults(settings: Settings) -> Iterator[str]:
+    """Yield a change of the shop's port that `setup` has not confirmed."""
+    former = machine_files.SHOP_PORT.find()
+    if settings.store_address and former and former != str(settings.http_port):
+        yield (
+            f"HTTP_PORT is {settings.http_port}, but the tills know the shop at port {former}. Put that back into "
+            ".env, and run `make restart`. If all tills use the new port, run `make setup` instead."
+        )
+
+
 def list_certificate_faults(settings: Settings) -> Iterator[str]:
     """Yield why the tills refuse the certificate of a running store."""
     if settings.store_address and (fault := presence.find_certificate_fault(settings, phases.ANSWER_TIMEOUT_S)):

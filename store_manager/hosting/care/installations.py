@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import machine_files
 from store_manager.errors import SettingError
+from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system import systemd, version_switch
@@ -45,7 +46,13 @@ class Installation:
 
 
 def find() -> Installation:
-    """Return the installation of this folder. From now on, this process has the LAB_HOME of its unit."""
+    """Return the installation of this folder. From now on, this process has the LAB_HOME of its unit.
+
+    Raises DeploymentInvalid for a user who may not read the shop's files, and would find them all damaged.
+    """
+    env_file = machine_files.ENV_FILE.path
+    if os.getuid() != Path.cwd().stat().st_uid and env_file.exists() and not os.access(env_file, os.R_OK):
+        raise DeploymentInvalid(f"The shop in {Path.cwd()} belongs to another user. Run the command as that user.")
     has_unit = systemd.NAME in systemd.list_units(Path.cwd())
     if has_unit and (home := systemd.find_variable(machine_files.HOME_VARIABLE)):
         os.environ.setdefault(machine_files.HOME_VARIABLE, home)

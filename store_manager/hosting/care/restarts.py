@@ -60,9 +60,13 @@ def _require_restartable(installation: Installation) -> Settings:
 
 def _restart_in_terminal() -> None:
     """Ask the store for a pause, after which it starts again where it ran. Return when it has begun to."""
-    with version_switch.working_alone(), version_switch.locking(version_switch.PAUSE):
-        if not version_switch.await_pause():
-            raise click.ClickException("The store did not stop. End it in its terminal, then run `make run`.")
+    by_hand = "Stop the store in its terminal, then run `make run`."
+    try:
+        with version_switch.working_alone(), version_switch.locking(version_switch.PAUSE):
+            if not version_switch.await_pause():
+                raise click.ClickException(f"The store did not stop. {by_hand}")
+    except OSError as error:
+        raise click.ClickException(f"The store can't be asked to restart ({error.strerror}). {by_hand}") from error
     deadline_s = time.monotonic() + launcher.RESTART_TIMEOUT_S
     while not version_switch.is_store_running() and time.monotonic() < deadline_s:
         time.sleep(version_switch.POLL_S)

@@ -125,6 +125,7 @@ def _choose_headline(phase: Phase, selling_elsewhere: list[str], *, sells_here: 
 def _list_machine_faults(settings: Settings, seen: Observation) -> Iterator[str]:
     if seen.phase in (Phase.STOPPED, Phase.FAILING):
         yield from faults.list_obstacles_to_start(settings)
+    yield from faults.list_port_faults(settings)
     yield from faults.list_disk_faults(settings)
     yield from faults.list_clock_faults(settings)
     yield from faults.list_alarms(settings, is_running=seen.is_running)

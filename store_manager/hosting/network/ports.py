@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING
 
 import psutil
@@ -30,9 +30,9 @@ def choose(settings: Settings, host: str, *, gets_unit: bool = True) -> int:
             with suppress(AddressError):
                 return _require_free(host, port)
     check = _require_free_for_unit if gets_unit else find_address
-    for port in (settings.http_port, settings.first_page_port):
-        with keeping(host, port) if settings.store_address else nullcontext():
-            check(host, port)
+    with keeping(settings):
+        check(host, settings.http_port)
+        check(host, settings.first_page_port)
     return settings.http_port
 
 
@@ -49,19 +49,25 @@ def _require_free_for_unit(host: str, port: int) -> None:
     except PortForbidden as error:
         if has_listener(host, port):
             raise PortInUse(
-                f"Cannot listen at {host}:{port}: the port is in use; stop what uses it, or change HTTP_PORT"
+                f"Cannot listen at {host}:{port}: the port is in use; stop what uses it, or change HTTP_PORT",
+                host=host,
+                port=port,
             ) from error
 
 
 @contextmanager
-def keeping(host: str, port: int) -> Iterator[None]:
-    """Replace the advice to choose another port, because the tills' address and offline data belong to this one."""
+def keeping(settings: Settings) -> Iterator[None]:
+    """For a shop of `setup`, replace the advice to choose another port. The tills' offline data belong to this one."""
     try:
         yield
     except PortInUse as error:
+        if not settings.store_address:
+            raise
+        host, port = error.details["host"], error.details["port"]
         raise PortInUse(
             f"Cannot listen at {host}:{port}: the port is in use by {_describe_listener(host, port)}. Stop that "
-            "program. Do not change HTTP_PORT, or the tills will not find the shop"
+            "program. Do not change HTTP_PORT, or the tills will not find the shop",
+            **error.details,
         ) from error
 
 

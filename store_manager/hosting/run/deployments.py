@@ -226,6 +226,8 @@ class LocalNodes(Deployment):
             local_nodes.say(f"{trials.NOTICE}. It sends nothing, and makes no backups. `make reset` deletes it.")
         if settings.store_address:
             local_nodes.remember_shop(self._nodes, settings.store_address)
+            if machine_files.SHOP_PORT.find() is None:
+                machine_files.SHOP_PORT.write_or_log(str(settings.http_port))
 
 
 class SingleMachine(LocalNodes):

@@ -65,7 +65,7 @@ class AddressError(StoreError):
 
 
 class PortInUse(AddressError):
-    """Another process listens at the configured address."""
+    """Another process listens at the configured address. The details have `host` and `port`."""
 
 
 class PortForbidden(AddressError):
@@ -159,7 +159,7 @@ def find_address(host: str, port: int) -> str:
             probe.bind(address)
     except OSError as error:
         kind_of_error = {errno.EADDRINUSE: PortInUse, errno.EACCES: PortForbidden}.get(error.errno or 0, AddressError)
-        raise kind_of_error(f"Cannot listen at {host}:{port}: {_explain(error)}") from error
+        raise kind_of_error(f"Cannot listen at {host}:{port}: {_explain(error)}", host=host, port=port) from error
     return str(address[0])
 
 

@@ -346,6 +346,8 @@ def _save(before: Settings, values: dict[str, str]) -> Settings:
     if env_edits.update(ENV, values) and member_state.exists():
         click.echo("Copy the changed lines of .env to the shop's other machines, and restart them one at a time.")
     machine_files.WAS_MEMBER.delete()
+    if machine_files.SHOP_PORT.find() is not None:
+        machine_files.SHOP_PORT.write_or_log(str(settings.http_port))
     click.echo(f"The store's address is {settings.store_url}/")
     if is_new and settings.store_address == before.store_address:
         click.echo("The shop's root certificate was missing. Each device has to install the new one.")

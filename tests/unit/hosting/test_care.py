@@ -7,6 +7,7 @@ import shutil
 import socket
 import ssl
 import subprocess
+import sys
 import threading
 from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import replace
@@ -26,7 +27,7 @@ from store_manager.hosting.high_availability.member_state import Membership
 from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import interfaces, ports, shop_certificates
 from store_manager.hosting.node import parent_watch
-from store_manager.hosting.run import startup
+from store_manager.hosting.run import busy_ports, deployments, startup
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import systemd, version_switch
 from store_manager.services.system import alarms, machine_states
@@ -250,6 +251,24 @@ def test_an_edited_address_is_not_answered_with_a_new_certificate(shop):
     shop.write_env(STORE_ADDRESS="127.0.0.9")
     shop.set_unit("activating")
     assert_says("status", 3, f"the tills know the shop as {HOST}. Put that back")
+
+
+def test_a_changed_port_needs_attention_until_the_setup_confirms_it(shop):
+    shop.write_env(BACKUP_TO="")
+    deployments.LocalNodes(1).prepare_to_serve(load())
+    former, shop.port = shop.port, find_ports()
+    shop.write_env(BACKUP_TO="")
+    deployments.LocalNodes(1).prepare_to_serve(load())
+    shop.set_unit("inactive")
+    assert_says("status", 3, f"the tills know the shop at port {former}")
+    assert_says("setup --yes --no-autostart", 0)
+    assert "the tills know" not in run("status")[1]
+
+
+def test_another_user_is_not_told_that_the_files_are_damaged(shop, monkeypatch):
+    monkeypatch.setattr(os, "getuid", lambda: shop.top.stat().st_uid + 1)
+    monkeypatch.setattr(os, "access", lambda *_: False)
+    assert_says("status", 3, "belongs to another user")
 
 
 def test_an_expired_certificate_keeps_the_tills_out(shop, monkeypatch):
@@ -498,6 +517,18 @@ def test_run_beside_the_unit_says_that_the_shop_runs_but_the_unit_s_own_run_does
     (shop.top / "unit").write_text(f"MainPID={os.getpid()}\nActiveState=active\n")
     with pytest.raises(StoreError, match="Do not change HTTP_PORT"):
         startup.run(1, die_with_parent=False)
+
+
+def test_run_beside_a_store_in_a_terminal_names_that_store(shop):
+    shop.set_unit("inactive")
+    script = f"import socket; kept = socket.create_server({(HOST, shop.port)}); print(flush=True); input()"
+    with subprocess.Popen(
+        [sys.executable, "-c", script, "run"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as other:
+        other.stdout.readline()
+        with pytest.raises(StoreError, match=rf"already runs in another terminal \(process {other.pid}\)"):
+            busy_ports.require_free(load())
+        other.communicate(b"\n")
 
 
 def test_make_runs_a_command_without_installing_also_if_its_script_names_a_former_folder(tmp_path):

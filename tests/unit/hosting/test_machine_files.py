@@ -91,6 +91,7 @@ RELEASED_PATHS = {
     "ALARM_MAILED": ".lab/alarms/{}.mailed",
     "LANGUAGE": ".lab/alarms/language",
     "SHOP_ADDRESS": ".lab/alarms/store-{}",
+    "SHOP_PORT": ".lab/alarms/port",
     "WAS_MEMBER": ".lab/alarms/was-member",
     "RESTORED_AT": ".lab/alarms/restored-at",
     "NEW_GENERATION": ".lab/alarms/new-generation",
@@ -189,7 +190,7 @@ def test_only_what_the_store_can_do_without_may_be_lost_in_a_power_cut():
     assert {name for name, entry in DECLARED.items() if isinstance(entry, File) and not entry.is_durable} == {
         *("TRIAL_FINDINGS", "NODE_PROCESS", "ALARM", "ALARM_MAILED", "LANGUAGE", "SHOP_ADDRESS", "WAS_MEMBER"),
         *("AUDIT_DUE", "AUDIT_ATTEMPTS", "BACKUP_FOLDER", "BACKUP_MOUNT_POINT", "NEWEST_BACKUP_DIGEST"),
-        "BACKUP_DAMAGE_FOUND",
+        *("BACKUP_DAMAGE_FOUND", "SHOP_PORT"),
     }
 
 
@@ -241,7 +242,7 @@ def test_resetting_the_last_shop_removes_all_that_is_marked_and_nothing_else():
     outside_the_shop = {name for name in list_missing(nodes=1) if not RELEASED_PATHS[name].startswith(".lab/store-")}
     assert outside_the_shop == {
         *("MACHINES", "CONNECTION", "MEMBERSHIP", "MACHINE_STATES", "AUTHORITY", "AUTHORITY_KEY", "MACHINE_KEY"),
-        *("NODE_KEY", "SUPERSEDED", "RESTORE_TRIAL", "SHOP_ADDRESS", "RESTORED_AT", "NEW_GENERATION"),
+        *("NODE_KEY", "SUPERSEDED", "RESTORE_TRIAL", "SHOP_ADDRESS", "RESTORED_AT", "NEW_GENERATION", "SHOP_PORT"),
     }
 
 
