@@ -11,7 +11,7 @@ from store_manager.errors import StoreError
 from store_manager.hosting.care import phases
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state
-from store_manager.hosting.network import host_names, interfaces, presence, shop_certificates
+from store_manager.hosting.network import host_names, interfaces, ports, presence, shop_certificates
 from store_manager.hosting.run import busy_ports, scheduled_backups
 from store_manager.hosting.system import clock_monitor
 from store_manager.services.system import alarms, disks, machine_states
@@ -56,13 +56,16 @@ def _require_root(settings: Settings) -> None:
     shop_certificates.read_root(settings)
 
 
-def list_obstacles_to_start(settings: Settings) -> Iterator[str]:
+def list_obstacles_to_start(settings: Settings, *, has_unit: bool) -> Iterator[str]:
     """Yield what else keeps a stopped store from starting."""
     membership = phases.find_membership()
     if retirement := membership.retirement if membership else member_state.describe_supersession():
         yield retirement
     try:
-        busy_ports.require_usable(settings)
+        if settings.store_address:
+            ports.choose(settings, settings.http_host, gets_unit=has_unit)
+        else:
+            busy_ports.require_usable(settings)
     except StoreError as error:
         yield end_sentence(error.message)
 

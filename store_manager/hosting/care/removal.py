@@ -29,6 +29,8 @@ def uninstall(installation: Installation, *, yes: bool) -> None:
     turns.require_no_upgrade()
     for warning in _list_consequences(installation):
         click.echo(warning)
+    if systemd.DISK in names:
+        click.echo("The backup disk is no longer mounted then. Its backups stay on it.")
     _remove(names, yes=yes)
     if version_switch.is_store_running():
         click.echo("The store still runs in a terminal. Ctrl-C stops it there.")
@@ -37,13 +39,13 @@ def uninstall(installation: Installation, *, yes: bool) -> None:
 
 def remove_orphans(*, yes: bool) -> None:
     """Remove the units of a shop whose folder no longer exists. Raises as `uninstall` does."""
-    gone = systemd.find_other_folder(Path.cwd())
+    gone = systemd.find_other_folder(Path.cwd()) or systemd.find_disk_folder()
     if gone and os.path.lexists(gone):
         raise click.ClickException(f"{gone} still exists, so nothing was removed. Run `make uninstall` there.")
     names = systemd.list_units(gone) if gone else []
     if not names:
         raise click.ClickException("No unit was written for a folder that is gone, so nothing was removed.")
-    click.echo(f"This machine tries to start a shop in {gone}, but that folder is gone.")
+    click.echo(f"This machine has the units of a shop in {gone}, but that folder is gone.")
     click.echo("If it is only on a disk that is not connected, that shop will no longer start by itself.")
     _remove(names, yes=yes)
 

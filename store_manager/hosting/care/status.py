@@ -124,7 +124,7 @@ def _choose_headline(phase: Phase, selling_elsewhere: list[str], *, sells_here: 
 
 def _list_machine_faults(settings: Settings, seen: Observation) -> Iterator[str]:
     if seen.phase in (Phase.STOPPED, Phase.FAILING):
-        yield from faults.list_obstacles_to_start(settings)
+        yield from faults.list_obstacles_to_start(settings, has_unit=seen.unit is not None)
     yield from faults.list_port_faults(settings)
     yield from faults.list_disk_faults(settings)
     yield from faults.list_clock_faults(settings)

@@ -23,7 +23,7 @@ def require_free(settings: Settings) -> None:
     """Raise AlreadyRunning if this folder's own store has the ports, and AddressError for any other obstacle."""
     try:
         require_usable(settings)
-    except server.PortInUse as error:
+    except (server.PortInUse, server.PortForbidden) as error:  # only the unit may use port 443
         if _is_run_by_unit():
             raise AlreadyRunning(
                 "The shop already runs, because it starts with this machine. `make status` says whether it sells, "

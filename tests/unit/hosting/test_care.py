@@ -28,6 +28,7 @@ from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import interfaces, ports, shop_certificates
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import busy_ports, deployments, startup
+from store_manager.hosting.server import main as server
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import systemd, version_switch
 from store_manager.services.system import alarms, machine_states
@@ -98,10 +99,10 @@ class Shop:
 
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         context.load_cert_chain(shop_certificates.server_file_of(load()))
-        server = self._stack.enter_context(HTTPServer((host, self.port), Handler))
-        server.socket = context.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self._stack.callback(server.shutdown)
+        listener = self._stack.enter_context(HTTPServer((host, self.port), Handler))
+        listener.socket = context.wrap_socket(listener.socket, server_side=True)
+        threading.Thread(target=listener.serve_forever, args=(0.01,), daemon=True).start()
+        self._stack.callback(listener.shutdown)
 
     def sell(self):
         self.start()
@@ -155,6 +156,7 @@ def shop(tmp_path, monkeypatch):
     monkeypatch.setattr(systemd, "UNITS", tmp_path)
     monkeypatch.setattr(logs, "configure", lambda *_: None)
     monkeypatch.setattr(restarts, "POLL_S", 0)
+    monkeypatch.setattr(launcher, "START_TIMEOUT_S", 0)
     with ExitStack() as stack:
         made = Shop(tmp_path, stack)
         monkeypatch.setenv("LAB_HOME", str(made.home))
@@ -474,6 +476,25 @@ def test_uninstall_removes_the_units_only_after_a_yes_and_no_data(shop):
     assert steps == ["disable", "disable", "rm", "daemon-reload", "reset-failed", "reset-failed"]
     assert shop.as_root[0].endswith(f"--now {systemd.NAME}")
     assert_says("uninstall", 0, "nothing to remove")
+
+
+@pytest.mark.parametrize(("owner", "left"), [("chez Léa", []), ("bin", [systemd.DISK])])
+def test_the_unit_of_the_backup_disk_goes_only_with_its_own_shop(shop, owner, left):
+    (shop.top / systemd.DISK).write_text(systemd.describe_disk_heading(shop.top / owner) + "\n")
+    code, output = run("uninstall", "--yes")
+    assert (code, shop.units, "no longer mounted" in output) == (0, left, not left)
+
+
+def test_a_port_that_only_the_unit_may_use_is_no_fault(shop, monkeypatch):
+    def forbid(host, port):
+        raise server.PortForbidden("this user may not use that port", host=host, port=port)
+
+    monkeypatch.setattr(server, "find_address", forbid)
+    monkeypatch.setattr(ports, "find_address", forbid)
+    with pytest.raises(StoreError, match="The shop already runs"):
+        busy_ports.require_free(load())
+    shop.set_unit("inactive")
+    assert "may not use" not in run("status")[1]
 
 
 def test_a_unit_that_somebody_else_wrote_stays(shop):
