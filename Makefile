@@ -37,13 +37,33 @@ run: $(RUNNABLE)  ## Start the store on a real Cassandra of its own (NODES=3 for
 setup: $(RUNNABLE)  ## Make this machine a shop's server, for its tablets (ARGS="--address 192.168.1.20")
 	@exec $(BIN)/store-manager setup $(ARGS)
 
+# These install nothing, so they work without a network, on a full disk, during an upgrade, and in a folder that was moved.
+CARE = test -x $(BIN)/store-manager || make --silent install; \
+  exec $(BIN)/python -c 'from store_manager.cli import main; main(prog_name="store-manager")' $@ $(ARGS)
+
+.PHONY: status
+status:  ## Say whether the shop sells, and what needs attention
+	@$(CARE)
+
+.PHONY: log
+log:  ## Show the shop's log (ARGS=--follow, --warnings or "--lines 500")
+	@$(CARE)
+
+.PHONY: restart
+restart:  ## Restart the store, and wait until the shop sells
+	@$(CARE)
+
+.PHONY: uninstall
+uninstall:  ## Stop the shop, and no longer start it at boot; its data stay
+	@$(CARE)
+
 .PHONY: upgrade
 upgrade:  ## Download the newest version, check it on a copy of the shop, and switch to it
 	@if test -e .upgrade/switch.py; then exec $(PYTHON) -I .upgrade/switch.py; fi; \
 	  test -x $(BIN)/store-manager || make --silent install; exec $(BIN)/store-manager upgrade
 
 .PHONY: reset
-reset: $(RUNNABLE)  ## Remove the data of `make run`; on a terminal, ask first if it has sales
+reset: $(RUNNABLE)  ## Remove the data of `make run`; on a terminal, ask first if it has sales. A shop of `make setup` always needs a yes
 	@$(BIN)/store-manager reset --ask-if-sold
 
 FOR_TESTS := $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules
@@ -101,7 +121,7 @@ bench-http: $(INSTALLED)  ## Measure the CPU time of each call, beside two small
 	@$(BIN)/python -m benchmarks.http_cost $(ARGS)
 
 .PHONY: bench-peers
-bench-peers: $(INSTALLED) $(PEERS)/python/.installed $(PEERS)/vendure/.installed  ## Measure the store beside version 1.3.0, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
+bench-peers: $(INSTALLED) $(if $(filter --stores-only,$(ARGS)),,$(PEERS)/python/.installed $(PEERS)/vendure/.installed)  ## Measure the store beside version 1.4.0, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
 	@$(BIN)/python -m benchmarks.comparison $(ARGS)
 
 .PHONY: bench-scale

@@ -19,6 +19,7 @@ import click
 
 from store_manager import __version__
 from store_manager.errors import StoreError
+from store_manager.utils import journald
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -26,7 +27,11 @@ if TYPE_CHECKING:
 COMMANDS: Mapping[str, tuple[str, str]] = {
     "run": ("run", "Start the store on this machine, with its own Cassandra."),
     "setup": ("setup", "Make this machine a shop's server, for its tablets."),
+    "status": ("care", "Say whether the shop sells, and what needs attention."),
+    "log": ("care", "Show the log of the shop's machine."),
+    "restart": ("care", "Restart the store, and wait until the shop sells."),
     "upgrade": ("upgrade", "Upgrade the shop of this folder to the newest version."),
+    "uninstall": ("care", "Stop the shop, and no longer start it at boot. Its data stay."),
     "reset": ("reset", "Remove all data of `run`."),
     "autostart": ("autostart", "Write a systemd unit that starts `run` at boot."),
     "serve": ("serve", "Serve the API on an existing Cassandra cluster."),
@@ -52,7 +57,11 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
 NEED_LAB = {
     "run",
     "setup",
+    "status",
+    "log",
+    "restart",
     "upgrade",
+    "uninstall",
     "reset",
     "autostart",
     "lab",
@@ -102,6 +111,7 @@ class Commands(click.Group):
         if args[0] == "run" and sys.platform != "win32":
             from store_manager.hosting.system.version_switch import pausing_for_upgrades  # noqa: PLC0415 - no other command needs it
 
+            journald.take_over_stderr()
             ctx.with_resource(pausing_for_upgrades())
         return super().resolve_command(ctx, args)
 

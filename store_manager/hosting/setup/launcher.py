@@ -60,10 +60,13 @@ class Store:
         is_older = has_started and record.stat().st_mtime < machine_files.ENV_FILE.path.stat().st_mtime
         return not is_older and presence.is_ready(load())
 
-    def start(self) -> None:
+    def start(self, *, renews_unit: bool) -> None:
         """Return when the store is ready with the present settings. Raises ClickException and DeploymentInvalid."""
         if self.is_up_to_date():
             if systemd.is_active_for(Path.cwd()):
+                if renews_unit and systemd.is_outdated(Path.cwd()):
+                    self._renew_unit()
+                _start_at_boot()
                 _keep_awake()
             else:
                 click.echo("The store runs in another terminal. To install its unit, stop it and run the setup again.")
@@ -82,7 +85,21 @@ class Store:
             _keep_awake()
             with showing_steps("Starting the store"):
                 self._await_ready()
-            click.echo("The store runs, and starts with this machine. `journalctl -u store-manager` shows its log.")
+            click.echo("The store runs, and starts with this machine. `make status` says how it is.")
+
+    def _renew_unit(self) -> None:
+        try:
+            systemd.renew(Path.cwd())
+        except DeploymentInvalid as error:
+            click.echo(f"The systemd unit was not renewed, because {error.message}.")
+            return
+        if member_state.is_shared():  # the other machines may need this one now
+            click.echo("The systemd unit is renewed. It takes effect after `make restart`.")
+            return
+        click.echo("The store restarts with a renewed systemd unit. Tills sell offline meanwhile.")
+        systemd.restart()
+        with showing_steps("Starting the store"):
+            self._await_ready()
 
     def _start_unit(self) -> None:
         if not local_nodes.are_used():
@@ -103,7 +120,7 @@ class Store:
 
     def _await_ready(self) -> None:
         settings, deadline_s = load(), time.monotonic() + START_TIMEOUT_S
-        log = "See above" if self._child else "`journalctl -u store-manager` says why"
+        log = "See above" if self._child else "`make status` and `make log` say why"
         while not (presence.is_ready(settings) or _awaits_data(settings)):
             if outage := presence.find_served_outage(settings):
                 raise click.ClickException(f"The store did not start. {outage.detail or outage.message}")
@@ -126,6 +143,13 @@ class Store:
             with suppress(KeyboardInterrupt):
                 self._child.terminate()
                 self._child.wait()
+
+
+def _start_at_boot() -> None:
+    try:
+        systemd.enable()
+    except DeploymentInvalid as error:
+        click.echo(f"The store will not start with this machine, because {error.message}.")
 
 
 def _keep_awake() -> None:
@@ -156,11 +180,11 @@ def comes_back(settings: Settings, timeout_s: float = START_TIMEOUT_S) -> bool:
 
 
 @contextmanager
-def started(nodes: int) -> Iterator[Store]:
+def started(nodes: int, *, renews_unit: bool = True) -> Iterator[Store]:
     """Yield the store when it is ready. If it runs in this terminal, the block ends only with the store."""
     store = Store(nodes)
     try:
-        store.start()
+        store.start(renews_unit=renews_unit)
         if not systemd.is_inhibitor_active():
             click.echo("This machine may fall asleep, and the tills are then offline. Turn off its automatic suspend.")
         yield store

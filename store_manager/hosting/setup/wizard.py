@@ -20,10 +20,19 @@ from store_manager.hosting.network import (
     presence,
     qr_codes,
     shop_certificates,
+    short_address,
 )
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import deployments, local_nodes, startup
-from store_manager.hosting.setup import backup_step, invitations, launcher, restore_step, restore_trial
+from store_manager.hosting.setup import (
+    backup_step,
+    disk_step,
+    invitations,
+    launcher,
+    machine_checks,
+    restore_step,
+    restore_trial,
+)
 from store_manager.hosting.system import env_edits, restore_sheet, systemd
 from store_manager.settings import Settings, format_value, load, trials
 from store_manager.settings.declarations import is_loopback
@@ -65,11 +74,14 @@ def setup(
     restore = _Restore(source.strip(), key, confirm, skip, keep_keys) if source else None
     if restore and trial is None:
         trial = restore_trial.ask(questions)
+    if not trial:
+        machine_checks.warn()
 
     if restore and trial:
         wizard.try_restore(before, restore, is_running=is_running)
     elif code is not None:
         invitations.join(code, before, is_running=is_running)
+        disk_step.look_after(questions, load().backup_to)
         invitations.start(autostart=autostart)
     elif restore:
         wizard.restore_shop(before, restore, is_running=is_running)
@@ -113,13 +125,19 @@ class _Wizard:
         if any(option is not None for option in (self.name, self.address, self.backup_to)):
             raise click.UsageError("A trial has no name, address or backups. Leave those options out.")
         restore_trial.require_spare_folder(before, is_running=is_running)
-        with restore_step.opening(self.questions, before, restore.source, restore.key) as found:
+        with (
+            disk_step.reaching_backups(self.questions, restore.source, is_trial=True) as source,
+            restore_step.opening(self.questions, before, source, restore.key) as found,
+        ):
             link = restore_trial.restore(found, self.nodes, restore.confirm, restore.skip, keep_keys=restore.keep_keys)
         restore_trial.finish(link, self.nodes, starts=self.autostart)
 
     def restore_shop(self, before: Settings, restore: _Restore, *, is_running: bool) -> None:
         """Make this machine the server of a backup's shop. Its backups go on as before, if the backup says how."""
-        with restore_step.opening(self.questions, before, restore.source, restore.key) as found:
+        with (
+            disk_step.reaching_backups(self.questions, restore.source, is_trial=False) as source,
+            restore_step.opening(self.questions, before, source, restore.key) as found,
+        ):
             restore_step.confirm_replacement(self.questions, found, self.nodes, is_running=is_running)
             settings = _take_over(self.questions, before, found, self.nodes, self.name, self.address)
             deployment = deployments.choose(self.nodes)
@@ -128,7 +146,7 @@ class _Wizard:
                     deployment, connected, found.backup, restore.confirm, restore.skip, keep_keys=restore.keep_keys
                 )
         has_backups = found.shop is not None and bool(settings.backup_to)
-        backups = self._choose_backups(settings) if self.backup_to or not has_backups else None
+        backups = self._choose_backups(settings, settings.store_address) if self.backup_to or not has_backups else None
         self._finish(settings, {}, backups, is_running=False)
 
     def set_up_shop(self, before: Settings, *, is_running: bool) -> None:
@@ -139,21 +157,27 @@ class _Wizard:
         shared_name = _keep_name(before, self.name, self.address)
         values |= shared_name or _choose_address(self.questions, before, values, self.name, self.address)
         values["PRINTERS"] = _ask_for_printers(self.questions, before)
-        self._finish(before, values, self._choose_backups(before), is_running=is_running)
+        self._finish(before, values, self._choose_backups(before, values["STORE_ADDRESS"]), is_running=is_running)
 
-    def _choose_backups(self, before: Settings) -> backup_step.Choice | None:
-        return backup_step.choose(self.questions, before, self.backup_to, needs_sheet=not before.store_address)
+    def _choose_backups(self, before: Settings, address: str) -> backup_step.Choice | None:
+        return backup_step.choose(
+            self.questions, before, self.backup_to, shop_address=address, needs_sheet=not before.store_address
+        )
 
     def _finish(
         self, before: Settings, values: dict[str, str], backups: backup_step.Choice | None, *, is_running: bool
     ) -> None:
         """Save the new settings and those of new backups. Then start the store, or say how to do that."""
+        shortening = short_address.choose(env_edits.preview(before, values))
         if backups:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
             values = values | backups.values
-            restore_sheet.write(env_edits.preview(before, values), backups.secret_key)
+            restore_sheet.write(env_edits.preview(before, values | shortening), backups.secret_key)
         settings = _save(before, values) if values else before
+        if backups:
+            disk_step.release_disks(self.questions, settings.backup_to)
+        settings = _save_without_restart(settings, shortening)
         if self.autostart or launcher.Store(self.nodes).is_up_to_date():
-            _start(self.questions, settings, self.nodes, backups)
+            _start(self.questions, settings, self.nodes, backups, renews_unit=self.autostart)
             return
         backup_step.hand_over_sheet(self.questions)
         advice = "Restart the store to use it" if is_running else f"{_name_run_commands(self.nodes)} starts the store"
@@ -175,12 +199,35 @@ def _require_owner_on_linux() -> None:
         raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
 
 
-def _start(questions: Questions, settings: Settings, nodes: int, choice: backup_step.Choice | None) -> None:
-    with launcher.started(nodes) as store:
+def _start(
+    questions: Questions, settings: Settings, nodes: int, choice: backup_step.Choice | None, *, renews_unit: bool
+) -> None:
+    with launcher.started(nodes, renews_unit=renews_unit) as store:
         if choice is None or backup_step.try_backup(store.settings, choice):
             backup_step.hand_over_sheet(questions)
         if presence.is_ready(settings):  # else this machine still waits for the shop's data
+            _tell_short_address(settings)
             qr_codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
+
+
+def _tell_short_address(settings: Settings) -> None:
+    if short_address.is_served(settings):
+        click.echo(f"The name alone leads to the shop: type {short_address.url_of(settings)} into a device's browser.")
+    elif short_address.is_wanted(settings):
+        click.echo(
+            f"Warning: the running store does not have port {short_address.PORT}. "
+            f"{short_address.describe_loss(settings)} `make restart` tries that port again.",
+            err=True,
+        )
+
+
+def _save_without_restart(settings: Settings, values: dict[str, str]) -> Settings:
+    """Save what can wait for the store's next start. A newer date of `.env` would restart a machine that sells."""
+    if values:
+        former = ENV.stat()
+        env_edits.update(ENV, values)
+        os.utime(ENV, ns=(former.st_atime_ns, former.st_mtime_ns))
+    return env_edits.preview(settings, values)
 
 
 def _take_over(
@@ -299,6 +346,8 @@ def _save(before: Settings, values: dict[str, str]) -> Settings:
     if env_edits.update(ENV, values) and member_state.exists():
         click.echo("Copy the changed lines of .env to the shop's other machines, and restart them one at a time.")
     machine_files.WAS_MEMBER.delete()
+    if machine_files.SHOP_PORT.find() is not None:
+        machine_files.SHOP_PORT.write_or_log(str(settings.http_port))
     click.echo(f"The store's address is {settings.store_url}/")
     if is_new and settings.store_address == before.store_address:
         click.echo("The shop's root certificate was missing. Each device has to install the new one.")

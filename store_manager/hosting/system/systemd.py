@@ -2,20 +2,33 @@
 
 from __future__ import annotations
 
+import json
 import os
+import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from store_manager import machine_files
 from store_manager.hosting.errors import DeploymentInvalid
 
+if TYPE_CHECKING:
+    from store_manager.settings import Settings
+
 UNITS = Path("/etc/systemd/system")
 NAME = "store-manager.service"
 INHIBITOR = "store-manager-awake.service"
+DISK = "store-manager-disk.service"
 FIRST_LINE = "# Written by `store-manager autostart`.\n"
+ASK_TIMEOUT_S = 5
+
+_DISK_HEADING = "# Written by `store-manager setup` for the shop in "
+_TO_START = "start the store with this machine"
 
 NO_LINK = "LAB_NO_LINK"
 """With this variable, `run` prints no owner's link. Under the unit, the link would stay in the journal."""
@@ -26,26 +39,43 @@ Description=Store Manager
 Wants=network-online.target
 After=network-online.target time-sync.target
 RequiresMountsFor={mounts}
+ConditionPathExists={program}
 StartLimitIntervalSec=0
 
 [Service]
 User={user}
 WorkingDirectory={folder}
 Environment={environment}
+Environment=LOG_STYLE=journal
 ExecStart={command}
 Restart=always
 RestartSec=15
+# These statuses mean that the folder or the program is gone.
+RestartPreventExitStatus=127 200 203
 SuccessExitStatus=143
 # The store stops its nodes after its last request, and restarts a node that the kernel has killed.
 KillMode=mixed
 OOMPolicy=continue
 LimitNOFILE=100000
 AmbientCapabilities=CAP_NET_BIND_SERVICE
+# Nothing here hides or protects a path, because backups may go to any disk. Java needs memory that it can both write
+# and execute, and multicast DNS lists the interfaces by netlink.
 NoNewPrivileges=yes
+CapabilityBoundingSet={capabilities}
+LockPersonality=yes
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+SystemCallArchitectures=native
+SystemCallErrorNumber=EPERM
+SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @raw-io @reboot @swap
 
 [Install]
 WantedBy=multi-user.target
 """
+
+_FIXED_LINES = frozenset(line for line in _UNIT.splitlines() if line and not line.startswith("#") and "{" not in line)
+"""What every unit of this version has. An installed unit that lacks one of these lines is outdated."""
 
 _INHIBITOR_UNIT = f"""\
 # Written by `store-manager setup`.
@@ -84,13 +114,61 @@ def describe(folder: Path, home: Path, nodes: int) -> str:
     start = _quote(program) if is_plain else f"/usr/bin/env {_quote(program.replace('$', '$$'))}"
     chosen = {name: os.environ[name] for name in ("LAB_NETWORK", "LAB_CASSANDRA") if os.environ.get(name)}
     environment = {machine_files.HOME_VARIABLE: home, **chosen, NO_LINK: 1}
-    return FIRST_LINE + _UNIT.format(
+    return _fill_in(
+        folder,
         mounts=f"{_quote(str(folder))} {_quote(str(home))}",
-        user=(home if home.exists() else folder).stat().st_uid,
-        folder=str(folder).replace("%", "%%") + "/",  # systemd would drop a space at the end
+        user=str((home if home.exists() else folder).stat().st_uid),
         environment=" ".join(_quote(f"{name}={value}") for name, value in environment.items()),
         command=f"{start} run --nodes {nodes}",
     )
+
+
+def _fill_in(folder: Path, *, mounts: str, user: str, environment: str, command: str) -> str:
+    is_root = user in ("", "0", "root")
+    return FIRST_LINE + _UNIT.format(
+        mounts=mounts,
+        program=find_program().replace("%", "%%"),
+        user=user,
+        folder=str(folder).replace("%", "%%") + "/",  # systemd would drop a space at the end
+        environment=environment,
+        command=command,
+        # Root keeps all of them (~), because it needs some to write into the folders of other users.
+        capabilities="~" if is_root else "CAP_NET_BIND_SERVICE",
+    )
+
+
+def is_outdated(folder: Path) -> bool:
+    """Tell whether the shop of this folder has a unit that an older version wrote."""
+    return NAME in list_units(folder) and not _FIXED_LINES.issubset(read_installed().splitlines())
+
+
+def advise_renewal(folder: Path, settings: Settings) -> str | None:
+    """Return what the owner has to do, if the unit of this folder's shop is outdated."""
+    if not is_outdated(folder):
+        return None
+    # The setup would give any other shop a new address.
+    step = "`make setup`" if settings.store_address else f"`sudo {shlex.quote(find_program())} autostart`"
+    return f"The store's systemd unit is from an older version. Run {step} again to renew it."
+
+
+def renew(folder: Path) -> None:
+    """Rewrite the installed unit, which takes effect when the store starts again. Raises DeploymentInvalid.
+
+    Its user, variables and command stay, because this terminal may have other ones.
+    """
+    own_lines = [line for line in read_installed().splitlines() if line not in _FIXED_LINES]
+
+    def read(name: str) -> str:
+        return " ".join(line.partition("=")[2] for line in own_lines if line.startswith(f"{name}="))
+
+    unit = _fill_in(
+        folder,
+        mounts=read("RequiresMountsFor"),
+        user=read("User"),
+        environment=read("Environment"),
+        command=read("ExecStart"),
+    )
+    _load(NAME, unit)
 
 
 def _quote(text: str) -> str:
@@ -101,6 +179,77 @@ def _quote(text: str) -> str:
 def is_active_for(folder: Path) -> bool:
     """Tell whether the unit runs the shop of this folder now."""
     return _find_folder() == folder and _ask("is-active", "--quiet", NAME)
+
+
+def list_units(folder: Path) -> list[str]:
+    """Return the installed units that were written for the shop of this folder, in the order in which they stop."""
+    service = read_installed()
+    is_own = service.startswith(FIRST_LINE) and find_other_folder(folder) is None
+    names = [NAME] if is_own else []
+    # The inhibitor names no folder. It belongs to the service, or to nobody once that is gone.
+    if (is_own or not service) and read_installed(INHIBITOR).startswith(_INHIBITOR_UNIT.splitlines()[0]):
+        names.append(INHIBITOR)
+    if (disk_folder := find_disk_folder()) and os.path.realpath(disk_folder) == os.path.realpath(folder):
+        names.append(DISK)
+    return names
+
+
+def describe_disk_heading(folder: Path) -> str:
+    """Return the first line of the unit that mounts the backup disk of a folder's shop."""
+    return _DISK_HEADING + json.dumps(str(folder))
+
+
+def find_disk_folder() -> Path | None:
+    """Return the folder of the shop whose backup disk the installed unit mounts."""
+    heading = read_installed(DISK).partition("\n")[0]
+    try:
+        return Path(json.loads(heading.removeprefix(_DISK_HEADING)))
+    except ValueError:
+        return None
+
+
+def is_running() -> bool:
+    """Tell whether this machine runs systemd."""
+    return _ask("show", "--property=Version")
+
+
+def find_other_folder(folder: Path) -> Path | None:
+    """Return the folder whose shop the installed unit starts, unless it is this folder or a link to it."""
+    found = _find_folder()
+    return found if found and os.path.realpath(found) != os.path.realpath(folder) else None
+
+
+def find_variable(name: str) -> str | None:
+    """Return the value that the installed unit gives to an environment variable."""
+    lines = [line.partition("=")[2] for line in read_installed().splitlines() if line.startswith("Environment=")]
+    with suppress(ValueError):  # somebody has left a quote open
+        assignments = [word.replace("%%", "%").partition("=") for line in lines for word in shlex.split(line)]
+        return {variable: value for variable, _, value in assignments}.get(name)
+    return None
+
+
+@dataclass(frozen=True)
+class State:
+    """What systemd says of the store's unit. `activity` is its ActiveState, and `activating` between two starts."""
+
+    activity: str = "inactive"
+    main_pid: int = 0
+    is_enabled: bool = False
+
+
+def read_state() -> State:
+    """Return the state of the store's unit. Without a running systemd, it is inactive."""
+    command = ["systemctl", "show", NAME, "--property=ActiveState,MainPID,UnitFileState"]
+    try:
+        shown = subprocess.run(command, capture_output=True, text=True, check=True, timeout=ASK_TIMEOUT_S)  # noqa: S603
+    except (OSError, subprocess.SubprocessError):
+        return State()
+    values = dict(line.partition("=")[::2] for line in shown.stdout.splitlines())
+    return State(
+        activity=values.get("ActiveState", State.activity),
+        main_pid=int(values.get("MainPID", 0)),
+        is_enabled=values.get("UnitFileState") == "enabled",
+    )
 
 
 def write(unit: str, output: Path) -> None:
@@ -115,20 +264,20 @@ def write(unit: str, output: Path) -> None:
 
 def install(unit: str, folder: Path) -> None:
     """Install and enable the unit, and start it again. Raises DeploymentInvalid with the reason why it can't."""
-    if not _ask("show", "--property=Version"):
+    if not is_running():
         raise DeploymentInvalid("this machine does not run systemd")
-    present, other = _read_installed(), _find_folder()
+    present, other = read_installed(), _find_folder()
     if present and not present.startswith(FIRST_LINE):
         raise DeploymentInvalid(f"{UNITS / NAME} exists, and was not written by this program")
     if other and other != folder and os.path.lexists(other):
         raise DeploymentInvalid(f"{UNITS / NAME} starts the shop in {other}")
-    _enable_and_restart(NAME, unit)
+    enable_and_restart(NAME, unit)
 
 
 def install_inhibitor() -> None:
     """Keep the machine from sleeping whenever the store's unit runs. Raises DeploymentInvalid."""
-    if _read_installed(INHIBITOR) != _INHIBITOR_UNIT or not is_inhibitor_active():
-        _enable_and_restart(INHIBITOR, _INHIBITOR_UNIT)
+    if read_installed(INHIBITOR) != _INHIBITOR_UNIT or not is_inhibitor_active():
+        enable_and_restart(INHIBITOR, _INHIBITOR_UNIT)
 
 
 def is_inhibitor_active() -> bool:
@@ -136,23 +285,52 @@ def is_inhibitor_active() -> bool:
     return _ask("is-active", "--quiet", INHIBITOR)
 
 
-def _enable_and_restart(name: str, unit: str) -> None:
-    if _read_installed(name) != unit:
+def _load(name: str, unit: str, purpose: str = _TO_START) -> None:
+    if read_installed(name) != unit:
         with tempfile.NamedTemporaryFile("wb", buffering=0) as file:
             file.write(unit.encode())
-            _administer("install", "--mode=644", file.name, str(UNITS / name))
-    _administer("systemctl", "daemon-reload")
-    _administer("systemctl", "enable", "--quiet", name)
-    _administer("systemctl", "restart", name)
+            administer("install", "--mode=644", file.name, str(UNITS / name), purpose=purpose)
+    administer("systemctl", "daemon-reload", purpose=purpose)
+
+
+def enable_and_restart(name: str, unit: str, *, purpose: str = _TO_START) -> None:
+    """Install a unit, and start it now and at every boot. Raises DeploymentInvalid."""
+    _load(name, unit, purpose)
+    administer("systemctl", "enable", "--quiet", name, purpose=purpose)
+    administer("systemctl", "restart", name, purpose=purpose)
 
 
 def stop(folder: Path) -> None:
     """Stop the unit if it is that of this folder, also between two of its starts. Raises DeploymentInvalid."""
-    if _find_folder() == folder and _ask("show", "--property=Version"):
-        _administer("systemctl", "stop", NAME)
+    if _find_folder() == folder and is_running():
+        administer("systemctl", "stop", NAME)
 
 
-def _read_installed(name: str = NAME) -> str:
+def enable() -> None:
+    """Let the store's unit start at boot again, if somebody has disabled it. Raises DeploymentInvalid."""
+    if not _ask("is-enabled", "--quiet", NAME):
+        administer("systemctl", "enable", "--quiet", NAME)
+
+
+def restart() -> None:
+    """Stop the store's unit if it runs, and start it. Raises DeploymentInvalid."""
+    administer("systemctl", "restart", NAME, purpose="restart the store")
+
+
+def remove(names: list[str]) -> None:
+    """Stop these units and delete them. After a failure, a second call finishes that. Raises DeploymentInvalid."""
+    purpose = "remove the store's units"
+    for name in names:
+        administer("systemctl", "disable", "--quiet", "--now", name, purpose=purpose)
+    administer("rm", "-f", "--", *(str(UNITS / name) for name in names), purpose=purpose)
+    administer("systemctl", "daemon-reload", purpose=purpose)
+    for name in names:
+        if _ask("is-failed", "--quiet", name):  # systemd would list it until the next boot
+            administer("systemctl", "reset-failed", name, purpose=purpose)
+
+
+def read_installed(name: str = NAME) -> str:
+    """Return the text of a unit, or nothing if it is not installed."""
     try:
         return (UNITS / name).read_text(encoding="utf-8", errors="replace")
     except OSError:
@@ -161,7 +339,7 @@ def _read_installed(name: str = NAME) -> str:
 
 def _find_folder() -> Path | None:
     """Return the working directory of the installed unit."""
-    line = _read_installed().partition("\nWorkingDirectory=")[2].partition("\n")[0]
+    line = read_installed().partition("\nWorkingDirectory=")[2].partition("\n")[0]
     return Path(line.replace("%%", "%")) if line else None
 
 
@@ -170,10 +348,14 @@ def _ask(*arguments: str) -> bool:
     return bool(program and subprocess.run([program, *arguments], capture_output=True, check=False).returncode == 0)  # noqa: S603
 
 
-def _administer(*command: str) -> None:
-    """Run a command as root. sudo asks for the password on the terminal."""
-    if os.geteuid() != 0:
-        command = ("sudo", "--prompt=To start the store with this machine, type the password of %p: ", *command)
+def as_root(*command: str, purpose: str) -> tuple[str, ...]:
+    """Return a command that runs this one as root. sudo asks for the password on the terminal."""
+    return command if os.geteuid() == 0 else ("sudo", f"--prompt=To {purpose}, type the password of %p: ", *command)
+
+
+def administer(*command: str, purpose: str = _TO_START) -> None:
+    """Run a command as root. Raises DeploymentInvalid."""
+    command = as_root(*command, purpose=purpose)
     try:
         subprocess.run(command, check=True)  # noqa: S603 - no shell, and no word of the user's
     except FileNotFoundError as error:

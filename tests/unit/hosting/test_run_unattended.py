@@ -51,7 +51,7 @@ class Nodes(Cluster):
 
 def test_a_node_that_died_is_restarted_and_one_that_a_lab_killed_is_not(home, monkeypatch):
     cluster = Nodes(home, 3).begin(monkeypatch)
-    with supervisor.Supervisor(cluster, 1, print, pytest.fail):
+    with supervisor.Supervisor(cluster, 1, pytest.fail):
         cluster.kill(1)
         cluster.alive.remove(2)
         until(lambda: 2 in cluster.alive)
@@ -63,7 +63,7 @@ def test_a_node_that_keeps_failing_ends_the_store_with_the_reason(home, monkeypa
     cluster.alive.clear()
     with (
         pytest.raises(NodeError, match=r"down after 3 restarts\.\nThe disk is too full"),
-        supervisor.Supervisor(cluster, 0, print, ended.set),
+        supervisor.Supervisor(cluster, 0, ended.set),
     ):
         until(ended.is_set)
 
@@ -71,7 +71,7 @@ def test_a_node_that_keeps_failing_ends_the_store_with_the_reason(home, monkeypa
 def test_a_broken_node_does_not_end_a_store_that_works_without_it(home, monkeypatch):
     cluster, ended = Nodes(home, 3).begin(monkeypatch, broken={3}), threading.Event()
     cluster.alive.remove(3)
-    with supervisor.Supervisor(cluster, 1, print, ended.set):
+    with supervisor.Supervisor(cluster, 1, ended.set):
         until(lambda: len(cluster.started) > 5 or ended.is_set())
     assert not ended.is_set()
 
@@ -125,6 +125,33 @@ def test_make_reset_asks_on_a_terminal_unless_the_last_run_saw_no_sale(
     monkeypatch.setattr(reset, "_is_on_terminal", lambda: is_on_terminal)
     done = CliRunner().invoke(main, ["reset", "--ask-if-sold"], input="n\n")
     assert (shop.exists(), "real sales" in done.output) == (stays, stays)
+
+
+@pytest.mark.parametrize("known_by", [".env", "a faulty .env", "environment", "note"])
+@pytest.mark.parametrize(
+    ("options", "is_on_terminal", "typed", "stays"),
+    [
+        ("--ask-if-sold", False, "y\n", True),
+        ("--ask-if-sold", True, "\n", True),
+        ("--ask-if-sold", True, "y\n", False),
+        ("", False, "", True),
+        ("--yes", False, "", False),
+    ],
+)
+def test_a_managed_installation_is_erased_only_after_a_confirmation(
+    home, monkeypatch, known_by, options, is_on_terminal, typed, stays
+):
+    (shop := home / "store-1").mkdir()  # it has no sale yet
+    monkeypatch.chdir(home)
+    if known_by == "note":
+        local_nodes.remember_shop(1, "shop.local")
+    elif known_by == "environment":
+        monkeypatch.setenv("STORE_ADDRESS", "shop.local")
+    else:
+        (home / ".env").write_text(f"STORE_ADDRESS=shop.local\nHTTP_PORT={5000 if known_by == '.env' else 'none'}\n")
+    monkeypatch.setattr(reset, "_is_on_terminal", lambda: is_on_terminal)
+    done = CliRunner().invoke(main, ["reset", *options.split()], input=typed)
+    assert (shop.exists(), done.exit_code) == (stays, int(stays)), done.output
 
 
 @pytest.mark.usefixtures("home")
