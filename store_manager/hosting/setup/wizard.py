@@ -34,7 +34,7 @@ from store_manager.hosting.setup import (
     restore_trial,
 )
 from store_manager.hosting.system import env_edits, restore_sheet, systemd
-from store_manager.settings import Settings, format_value, load, trials
+from store_manager.settings import Settings, format_value, load, to_environment, trials
 from store_manager.settings.declarations import is_loopback
 from store_manager.settings.env_files import EnvFile
 from store_manager.settings.names import NAMES
@@ -337,14 +337,23 @@ def _ask_for_printers(questions: Questions, before: Settings) -> str:
     return questions.text(question, format_value(before.printers) or "none", read)
 
 
+def _find_unwritten_defaults(values: dict[str, str]) -> dict[str, str]:
+    """Return the values that `.env` lacks, but which hold already. A machine that has joined lacks the usual port."""
+    written, defaults = EnvFile(ENV).data, to_environment(Settings())
+    return {name: value for name, value in values.items() if not written.get(name) and value == defaults.get(name)}
+
+
 def _save(before: Settings, values: dict[str, str]) -> Settings:
     """Write the root before `.env`: until that names the address, the store starts as before."""
     settings = env_edits.preview(before, values)
     is_new = not shop_certificates.has_root(settings)
     shop_certificates.provide_root(settings)
     shop_certificates.renew(settings)
-    if env_edits.update(ENV, values) and member_state.exists():
+    defaults = _find_unwritten_defaults(values)
+    changes = {name: value for name, value in values.items() if name not in defaults}
+    if env_edits.update(ENV, changes) and member_state.exists():
         click.echo("Copy the changed lines of .env to the shop's other machines, and restart them one at a time.")
+    _save_without_restart(settings, defaults)
     machine_files.WAS_MEMBER.delete()
     if machine_files.SHOP_PORT.find() is not None:
         machine_files.SHOP_PORT.write_or_log(str(settings.http_port))

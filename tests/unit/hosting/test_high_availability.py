@@ -23,7 +23,7 @@ from store_manager.hosting.high_availability.cluster_view import Status, View
 from store_manager.hosting.high_availability.heartbeat import Heartbeat
 from store_manager.hosting.high_availability.join_codes import Code
 from store_manager.hosting.high_availability.rosters import Member, Roster
-from store_manager.hosting.network import mdns
+from store_manager.hosting.network import mdns, short_address
 from store_manager.hosting.node.networked_node import Contacts, Ring
 from store_manager.hosting.run import data_copies
 from store_manager.services.system.machine_states import (
@@ -314,6 +314,15 @@ def test_a_machine_that_joins_gets_the_shops_settings_and_keys_once(invitation):
 
     assert type_command("reset", "--yes").exit_code == 0
     assert "has left lea.local" in type_command("run").output
+
+
+@pytest.mark.parametrize(("own", "is_taken", "chosen"), [("", False, "on"), ("off", False, "off"), ("", True, "")])
+def test_a_machine_that_joins_turns_on_its_short_address_if_it_may(invitation, monkeypatch, own, is_taken, chosen):
+    Path(".env").write_text(f"SHORT_ADDRESS={own}\n")
+    with socket.create_server(("127.0.109.1" if is_taken else "127.0.108.1", 0)) as other:
+        monkeypatch.setattr(short_address, "PORT", other.getsockname()[1])
+        done = join(invitation)
+    assert (done.exit_code, load().short_address, "another program uses port" in done.output) == (0, chosen, is_taken)
 
 
 def spoil(what, patch):

@@ -460,6 +460,23 @@ def test_the_setup_renews_an_old_unit_and_changes_nothing_else(
 
 
 @pytest.mark.usefixtures("old_unit")
+def test_the_first_setup_after_an_upgrade_does_not_restart_a_machine_that_has_joined(folder, systemd, monkeypatch):
+    monkeypatch.setattr(launcher.member_state, "is_shared", lambda: True)
+    env = folder / ".env"
+    env.write_text(env.read_text().replace("HTTP_PORT=5000\n", "").replace("SHORT_ADDRESS=on\n", ""))
+    os.utime(env, (1, 1))
+    cluster = launcher.local_nodes.find_cluster(1)
+    cluster.directory.mkdir(parents=True)
+    cluster._write(cluster._record)  # as its last start has done
+    os.utime(machine_files.CLUSTER_RECORD.inside(cluster.directory).path, (2, 2))
+
+    assert "takes effect after `make restart`" in set_up("--yes").output
+    assert systemd()[8:] == ["install --mode=644", "systemctl daemon-reload"]
+    assert (units.find_variable("LAB_NETWORK"), units.is_outdated(folder)) == ("127.0.9", False)
+    assert {"HTTP_PORT=5000", "SHORT_ADDRESS=on"} <= set(env.read_text().splitlines())
+
+
+@pytest.mark.usefixtures("old_unit")
 def test_an_old_unit_stays_without_autostart_or_without_root(folder):
     assert set_up("--yes", "--no-autostart").exit_code == 0
     (folder.parent / "bin/sudo").write_text("#!/bin/sh\nexit 1\n")
