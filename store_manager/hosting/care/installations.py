@@ -97,7 +97,7 @@ def describe_other_unit() -> str | None:
     other = systemd.find_other_folder(Path.cwd())
     if other is None:
         return None
-    if os.path.lexists(other):
+    if not systemd.is_gone(other):
         return f"The shop that starts with this machine is in {other}. For that shop, run the command there."
     return (
         f"At every boot, this machine tries to start a shop in {other}, but that folder is gone. If you have moved "

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -39,9 +38,10 @@ def uninstall(installation: Installation, *, yes: bool) -> None:
 
 def remove_orphans(*, yes: bool) -> None:
     """Remove the units of a shop whose folder no longer exists. Raises as `uninstall` does."""
-    gone = systemd.find_other_folder(Path.cwd()) or systemd.find_disk_folder()
-    if gone and os.path.lexists(gone):
-        raise click.ClickException(f"{gone} still exists, so nothing was removed. Run `make uninstall` there.")
+    folders = list(filter(None, (systemd.find_other_folder(Path.cwd()), systemd.find_disk_folder())))
+    gone = next(filter(systemd.is_gone, folders), None)
+    if folders and not gone:
+        raise click.ClickException(f"{folders[0]} still exists, so nothing was removed. Run `make uninstall` there.")
     names = systemd.list_units(gone) if gone else []
     if not names:
         raise click.ClickException("No unit was written for a folder that is gone, so nothing was removed.")

@@ -123,7 +123,7 @@ def _require_free_unit() -> None:
     if not systemd.is_running():
         raise DeploymentInvalid("This machine does not run systemd. Mount the disk yourself, and name a folder on it")
     other = systemd.find_disk_folder()
-    if other and other.exists() and not is_installed():
+    if other and not systemd.is_gone(other) and not is_installed():
         raise DeploymentInvalid(
             f"{MOUNT_POINT} is for the shop in {other}. Mount the disk yourself, and name a folder on it"
         )

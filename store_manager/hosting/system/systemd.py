@@ -219,6 +219,15 @@ def find_other_folder(folder: Path) -> Path | None:
     return found if found and os.path.realpath(found) != os.path.realpath(folder) else None
 
 
+def is_gone(folder: Path) -> bool:
+    """Tell whether a shop's folder no longer exists. One that this user may not look at is not gone."""
+    try:
+        os.lstat(folder)
+    except OSError as error:
+        return isinstance(error, FileNotFoundError | NotADirectoryError)
+    return False
+
+
 def find_variable(name: str) -> str | None:
     """Return the value that the installed unit gives to an environment variable."""
     lines = [line.partition("=")[2] for line in read_installed().splitlines() if line.startswith("Environment=")]
@@ -269,7 +278,7 @@ def install(unit: str, folder: Path) -> None:
     present, other = read_installed(), _find_folder()
     if present and not present.startswith(FIRST_LINE):
         raise DeploymentInvalid(f"{UNITS / NAME} exists, and was not written by this program")
-    if other and other != folder and os.path.lexists(other):
+    if other and other != folder and not is_gone(other):
         raise DeploymentInvalid(f"{UNITS / NAME} starts the shop in {other}")
     enable_and_restart(NAME, unit)
 

@@ -522,6 +522,30 @@ def test_the_units_of_a_folder_that_is_gone_go_only_on_request(shop, monkeypatch
     assert (run("uninstall", "--gone", typed="y\n")[0], shop.units) == (0, [])
 
 
+def test_a_shop_in_the_closed_home_of_another_user_is_not_gone(shop, monkeypatch):
+    closed, lstat = Path.cwd(), os.lstat
+    (shop.top / systemd.DISK).write_text(systemd.describe_disk_heading(closed) + "\n")
+
+    def deny(path, **options):
+        if path == closed:
+            raise PermissionError
+        return lstat(path, **options)
+
+    monkeypatch.chdir(shop.top / "bin")
+    monkeypatch.setattr(os, "lstat", deny)
+    assert_says("uninstall --yes", 1, "For that shop, run the command there")
+    assert_says("uninstall --gone --yes", 1, "still exists")
+    with pytest.raises(StoreError, match="starts the shop in"):
+        systemd.install(systemd.describe(Path.cwd(), shop.home, 1), Path.cwd())
+    assert (len(shop.units), shop.as_root) == (3, [])
+
+
+def test_the_disk_unit_of_a_folder_that_is_gone_goes_without_the_units_of_a_living_shop(shop, monkeypatch):
+    (shop.top / systemd.DISK).write_text(systemd.describe_disk_heading(shop.top / "deleted") + "\n")
+    monkeypatch.chdir(shop.top / "bin")
+    assert (run("uninstall", "--gone", "--yes")[0], shop.units) == (0, [systemd.INHIBITOR, systemd.NAME])
+
+
 def test_a_link_at_the_former_place_leads_to_the_same_shop(shop, monkeypatch):
     former = Path.cwd()
     monkeypatch.chdir(former.rename(shop.top / "moved"))
