@@ -189,8 +189,13 @@ def _ask_for_disk(questions: Questions, disks: list[Disk], question: str) -> Dis
 
 
 def _mount(questions: Questions, disk: Disk) -> Path:
-    if disk_mounts.is_known(disk) and disk_mounts.MOUNT_POINT in disk.mount_points:
-        return disk_mounts.MOUNT_POINT
+    if not (disk_mounts.is_known(disk) and disk_mounts.MOUNT_POINT in disk.mount_points):
+        _offer_mount(questions, disk)
+    folder_access.offer_entry(questions, disk_mounts.MOUNT_POINT)
+    return disk_mounts.MOUNT_POINT
+
+
+def _offer_mount(questions: Questions, disk: Disk) -> None:
     if lasting := disk.find_lasting_mount():
         raise DeploymentInvalid(
             f"/etc/fstab mounts this disk at {lasting}, but the backups go into {disk_mounts.MOUNT_POINT}. Use another "
@@ -204,7 +209,6 @@ def _mount(questions: Questions, disk: Disk) -> Path:
     if disk.file_system == "vfat":
         click.echo("A FAT disk takes no backup of more than 4 GB. A large shop needs ext4 or exFAT.")
     click.echo(f"The disk is mounted. Before you unplug it, run `sudo umount {disk_mounts.MOUNT_POINT}`.")
-    return disk_mounts.MOUNT_POINT
 
 
 def _is_mounted() -> bool:

@@ -40,6 +40,15 @@ def offer_creation(questions: Questions, folder: Path) -> None:
         create(folder)
 
 
+def offer_entry(questions: Questions, top: Path) -> None:
+    """Let the owner pass a disk's top folder, which a desktop closes when it formats. Raises DeploymentInvalid."""
+    if os.access(top, os.X_OK):
+        return
+    if not questions.confirm("Only another user may enter this disk. Let all users enter it, with sudo?", default=True):
+        raise DeploymentInvalid(f"The store can't enter {top}. Use another disk, or run `sudo chmod a+x {top}`")
+    _administer(top, "chmod", "a+x", "--", str(top))
+
+
 def is_on_other_disk(folder: Path) -> bool:
     """Tell whether a folder exists, and is neither on the system's disk nor on the store's."""
     try:

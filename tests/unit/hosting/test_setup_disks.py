@@ -181,6 +181,15 @@ def test_a_folder_of_root_becomes_the_owner_s_unless_it_has_other_files(machine,
     assert (systemd()[0], load().backup_to) == (f"chown {os.getuid()}:{os.getgid()}", str(disk))
 
 
+def test_a_disk_that_another_user_has_formatted_is_opened_only_after_a_yes(machine, monkeypatch):
+    top = machine.plug("Private")
+    top.chmod(0o700)
+    monkeypatch.setattr(os, "access", lambda path, _, **__: path != disk_mounts.MOUNT_POINT or top.stat().st_mode & 1)
+    assert ("sudo chmod a+x" in answer("1", "y", "n", "none").output, load().backup_to) == (True, "")
+    answer("1", "y")
+    assert (top.stat().st_mode & 0o777, load().backup_to) == (0o711, str(disk_mounts.MOUNT_POINT / "chez-lea-backups"))
+
+
 def test_a_folder_is_created_on_another_disk_but_never_in_a_bare_mount_point(machine, monkeypatch):
     mounted, bare = machine.plug("Mounted"), machine.root / "bare"
     bare.mkdir()
