@@ -206,12 +206,11 @@ def _add_up(singles: Sequence[Invoice]) -> Invoice:
     """
     on_account = sum((one.on_account for one in singles), ZERO)
     difference = sum((one.difference or ZERO for one in singles), ZERO)
-    deliveries = [one.delivered_on for one in singles]
     is_paid = not on_account and not difference
     return singles[0].replace(
         order_reference=None,
         booked_on=singles[-1].booked_on,
-        delivered_on=max(deliveries) if all(deliveries) else None,
+        delivered_on=_find_last_delivery(singles),
         due_on=max((one.due_on for one in singles if one.due_on), default=None),
         paid_on=max(one.paid_on or one.booked_on for one in singles) if is_paid else None,
         total=sum((one.total for one in singles), ZERO),
@@ -222,6 +221,11 @@ def _add_up(singles: Sequence[Invoice]) -> Invoice:
         taxes=_add_up_taxes([tax for one in singles for tax in one.taxes]),
         lines=[line for one in singles for line in _list_lines_with_sale(one)],
     )
+
+
+def _find_last_delivery(singles: Sequence[Invoice]) -> date | None:
+    days = [one.delivered_on for one in singles]
+    return max(days) if all(days) else None
 
 
 def _add_up_taxes(taxes: Sequence[InvoiceTax]) -> list[InvoiceTax]:
