@@ -17,6 +17,7 @@ from tests.support.shop.invoices import BUYER, GERMAN, IBAN, invoicing_shop
 from tests.support.shop.tills import configured_shop
 
 PRINTED = "return document.getElementById('receipt')?.contentDocument.title"
+ORDER_NUMBER = "Customer\u2019s order number"
 
 
 def search_the_invoices(page, number, order):
@@ -39,7 +40,7 @@ def search_the_invoices(page, number, order):
 
 def invoice_a_month_on_account(page, site):
     name, product_id = f"Café {unique_word()}", site.product(price="12.00")["product_id"]
-    user_id = site.post("/users", BUYER | {"name": name})["user_id"]
+    user_id = site.post("/users", {"name": name})["user_id"]
     site.call("PUT", f"/users/{user_id}/account", {"limit": 500})
     sale = {"payments": [{"method": "STORE_ACCOUNT"}], "user_id": user_id}
     sales = [site.post("/sales", sale | {"items": [{"product_id": product_id, "quantity": n}]}) for n in (1, 2, 4)]
@@ -51,8 +52,10 @@ def invoice_a_month_on_account(page, site):
     page.see("$36.00")
     page.check("invoice-choice")
     page.click("Continue")
+    for label, value in {"Street": "1 Main", "Postal code": "h2x1y4", "City": "Laval", ORDER_NUMBER: "PO-8"}.items():
+        page.fill(label, value)
     page.click("Issue the invoice")
-    page.see("Unpaid", "Still due $24.00", "Credit note 20")
+    page.see("Unpaid", "Already settled $12.00", "Still due $24.00", "Credit note 20", "H2X1Y4")
     page.check("invoice-collective")
     page.click("Take a payment")
     page.click("Card")
@@ -61,12 +64,30 @@ def invoice_a_month_on_account(page, site):
     page.see_no("Unpaid")
     assert site.get(f"/users/{user_id}/account")["debt"] == "48.00"
     page.click(f"Sale {sales[0]['number']}")
+    page.see("On account $12.00")
+    page.see_no("Paid $12.00")
     page.click("Invoice of this sale")
     [invoice] = site.get(f"/invoices?order_id={sales[0]['order_id']}")["invoices"]
     page.click(f"Cancel this document {invoice['number']}")
     page.see("It covers 2 sales")
     page.click("Issue the cancellation")
     page.see("first cancel its credit notes")
+
+    page.open(f"/office#/sales/{sales[2]['order_id']}")
+    page.click("Invoice of this sale")
+    page.see("The address is that of document")
+    page.click("Issue the invoice")
+    page.see("Language for printing")
+    [later] = site.get(f"/invoices?order_id={sales[2]['order_id']}")["invoices"]
+    assert (later["buyer"]["street"], later["buyer_order_number"]) == ("1 Main", None)
+    assert "H2X1Y4 Laval" in site.app.test_client().get(f"/invoices/{later['number']}.html").text
+
+    for document in site.get(f"/invoices?order_id={sales[1]['order_id']}")["invoices"]:
+        site.post(f"/invoices/{document['number']}/cancellation", {})
+    page.open("/office#/invoices")
+    for button in ("Invoice sales on account", name, "Continue", "Issue the invoice"):
+        page.click(button)
+    page.see("1 Main, H2X1Y4, Laval", "PO-8")
 
 
 def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
@@ -160,7 +181,7 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_with_the_details_of_a_bus
         page.click(f"Cancel this document {wrong}")
         page.click("Issue the cancellation")
         page.see(f"Cancels {wrong}")
-        for label, value in {"Country": "Germany", "Customer\u2019s order number": "PO-7"}.items():
+        for label, value in {"Country": "Germany", ORDER_NUMBER: "PO-7"}.items():
             page.fill(label, value)
         page.fill("Kind of exemption", "Supply within the EU")
         page.click("Issue the invoice")

@@ -135,6 +135,13 @@ def test_an_owner_gives_trade_prices_and_a_quantity_discount_and_renames_the_gro
     page.click("Save")
     page.see(f"Pro {group} customers get 12.5% off")
     assert sell(site, wine, 2, user_id=ada["user_id"], apply_promotions=True)["discount"] == "2.50"
+    group_page = page.driver.current_url
+    page.open(f"/office#/customers/{ada['user_id']}")
+    page.click("Edit")
+    page.fill("Customer group", "School")
+    page.see("Loses: Trade price.")
+    page.click("Cancel")
+    page.driver.get(group_page)
 
     page.click("Delete the group")
     page.click("Delete the group")

@@ -21,7 +21,7 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     page.click("Add a customer")
     page.driver.execute_script(FAIL_SEARCH_FOR_TWINS)
     page.type(f"<b>Zoé</b> {word}", Keys.ENTER)
-    page.see("Customer since", "No sales yet.")
+    page.see("Added on", "No sales yet.")
     [user] = site.get(f"/users?search={word}")["users"]
     assert (user["name"], user["email"]) == (f"<b>Zoé</b> {word}", None)
 

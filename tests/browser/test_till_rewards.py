@@ -193,6 +193,9 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     page.see("The total went from $10.35 to $11.50.")
     page.click("Resume")
     page.see("This basket was parked at $31.04", "$34.49")
+    page.click("Customer")
+    page.fill("Customer\u2019s name", name)
+    page.see("Choosing a customer needs the connection", "discount by hand")
 
 
 def test_points_belong_to_the_customer_who_offered_them_and_a_pick_up_has_earned_none(page, site, tea):

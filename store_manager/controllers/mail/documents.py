@@ -61,7 +61,8 @@ def compose_invoice(number: str, to: str | None = None, lang: str | None = None)
     """Return the columns of an invoice's mail, with its XML if it has any. Raises `RequestInvalid`, `NotFound`."""
     invoice = invoices.get(number)
     language, recipient = lang or invoice.language, _address_customer(lifecycle.get(invoice.order_id).head.user_id, to)
-    mail = _describe(invoice_documents.render_page(invoice, language), language, invoice.seller.name) | recipient
+    page = invoice_documents.render_present_page(invoice, language)
+    mail = _describe(page, language, invoice.seller.name) | recipient
     if invoice_documents.find_xml_obstacle(invoice) is None:
         mail |= {"xml_name": f"{invoice.number}.xml", "xml_body": invoice_documents.render_xml(invoice)}
     return mail | {"kind": invoice.kind, "document_id": invoice.order_id}

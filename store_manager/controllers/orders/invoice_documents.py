@@ -1,7 +1,7 @@
 """An invoice, a credit note or a quote as a page, and the first two as XML by EN 16931 (UN/CEFACT CII).
 
 An issued invoice keeps every byte of both, so whatever is new depends on its `edition`.
-Only its cancellation adds a line to the page.
+Only its cancellation adds a line to the page, and from the third edition on, returns add what remains to pay.
 """
 
 from __future__ import annotations
@@ -18,10 +18,11 @@ from store_manager.controllers.money import papers
 from store_manager.controllers.money.paper_formats import Formats
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
 from store_manager.errors import Conflict
+from store_manager.http.contexts import store
 from store_manager.http.html import read_texts
 from store_manager.http.shared_fields import write_rate
-from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE, SECOND_EDITION
-from store_manager.services.orders import invoices
+from store_manager.models.invoices import CREDIT_NOTE, EDITION, EXEMPTION_KINDS, QUOTE, SECOND_EDITION
+from store_manager.services.orders import invoices, shown_invoices
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -62,10 +63,16 @@ class _VatSum:
     amount: Decimal = money.ZERO
 
 
-def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None, **of_quote: Any) -> str:
+def render_present_page(invoice: Invoice, language: str, paper: str | None = None) -> str:
+    """Return the page for a customer. After a return, it also says what remains to pay today."""
+    remainder = shown_invoices.Reader(store().timezone).find_remainder(invoice) if invoice.edition == EDITION else None
+    return render_page(invoice, language, paper, remainder=remainder)
+
+
+def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None, **more: Any) -> str:
     """Return the page in the layout of the invoice's edition. By default it has the invoice's language.
 
-    A saved quote adds its state as `saved`, and its `barcode`.
+    A saved quote adds its state as `saved`, and its `barcode`. An invoice may add its `remainder`.
     """
     language = language or invoice.language
     notes = _list_notes(invoice, language)
@@ -80,7 +87,7 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
     if invoice.edition in (None, SECOND_EDITION):
         return _render_former_page(invoice, language, paper, contents)
     formats = Formats(language, invoice.currency, invoice.seller.country)
-    return papers.render("invoice", formats, TEXTS[language], paper, rows=_list_rows(invoice), **contents, **of_quote)
+    return papers.render("invoice", formats, TEXTS[language], paper, rows=_list_rows(invoice), **contents, **more)
 
 
 def _list_rows(invoice: Invoice) -> list[InvoiceLine | InvoicedSale]:

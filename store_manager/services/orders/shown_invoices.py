@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.models.gift_cards import ACCOUNT
-from store_manager.models.invoices import INVOICE, PaymentStatus
+from store_manager.models.invoices import CREDIT_NOTE, INVOICE, PaymentStatus
 from store_manager.money import ZERO
 from store_manager.services.money import accounts
 from store_manager.services.orders import invoices, money_taken
@@ -28,7 +28,7 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-    from datetime import tzinfo
+    from datetime import date, tzinfo
     from decimal import Decimal
     from uuid import UUID
 
@@ -49,6 +49,19 @@ class ShownInvoice:
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.invoice, name)
+
+
+@dataclass(frozen=True)
+class Remainder:
+    """What remains to pay of an invoice on a `day`, after goods came back. The other amounts lead there."""
+
+    day: date
+    amount: Decimal
+    credit_notes: list[Invoice]
+    uncredited: Decimal
+    """The refunds to the account that have no credit note yet."""
+    other: Decimal
+    """What else the account has added since the invoice. Payments are negative."""
 
 
 class Reader:
@@ -79,6 +92,23 @@ class Reader:
             status = PaymentStatus.REFUNDED if _is_refunded(invoice, order) else PaymentStatus.PAID
         return ShownInvoice(invoice, order.head.user_id, status, due, overdue)
 
+    def find_remainder(self, invoice: Invoice) -> Remainder | None:
+        """Return what remains of an invoice that asks for money, or None if nothing came back to the account."""
+        asks_for_money = invoice.kind == INVOICE and invoice.on_account and not invoice.is_cancellation
+        order = order_rows.find(invoice.order_id) if asks_for_money else None
+        if order is None or invoices.find_cancellation(invoice):
+            return None
+        charges, notes = self._list_charges(invoice, order), _list_credit_notes(invoice)
+        refunded = sum((charge.refunded for charge in charges), ZERO)
+        if not refunded and not notes:
+            return None
+        # A write-off is not the buyer's business.
+        amount = self.read_dues(invoice, order).amount_due + sum(charge.written_off for charge in charges)
+        credited = sum((note.on_account for note in notes), ZERO)
+        uncredited = max(refunded - credited, ZERO)
+        other = amount - (invoice.on_account - credited - uncredited)
+        return Remainder(self._today, amount, notes, uncredited, other)
+
     def _list_charges(self, invoice: Invoice, order: Order) -> list[open_items.Item]:
         card_id = _find_account([order]) or _find_account(_read_orders(invoice.sales[1:]))
         if card_id is None:
@@ -86,6 +116,15 @@ class Reader:
         if card_id not in self._charges_by_account:
             self._charges_by_account[card_id] = accounts.list_items_by_order(card_id)
         return [charge for sale in invoice.sales for charge in self._charges_by_account[card_id].get(sale.order_id, ())]
+
+
+def _list_credit_notes(invoice: Invoice) -> list[Invoice]:
+    """Return the credit notes of an invoice that stand, and that went to the account. The oldest comes first."""
+    by_sale = parallel.read_each(lambda sale: invoices.standing(sale.order_id), invoice.sales)
+    marks = [mark for _, of_order in by_sale for mark in of_order.values() if mark.number != invoice.number]
+    found = (note for _, note in parallel.read_each(invoices.read_marked, marks))
+    notes = [note for note in found if note.kind == CREDIT_NOTE and note.on_account]
+    return sorted(notes, key=lambda note: (note.series, note.sequence))
 
 
 def _find_account(orders: Sequence[Order]) -> UUID | None:

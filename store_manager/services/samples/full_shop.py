@@ -23,6 +23,7 @@ from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.catalogue.sample_products import PRODUCTS, is_untouched
+from store_manager.services.customers import users
 from store_manager.services.money import accounts
 from store_manager.services.orders import promotion_lines, sales
 from store_manager.services.orders.baskets import Basket, Item
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
 
 TRADE_LIMIT = Decimal(500)
+TRADE_ADDRESS = {"street": "45, avenue des Érables", "postcode": "H0H 0H0", "city": "Montréal", "country": "CA"}
 DAYS = 28
 """An offline sale, by which the sample books its past, may be at most 30 days old."""
 
@@ -121,6 +123,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         yield offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
         if allows_packs_and_accounts:
             accounts.set_terms(customers[-1], TRADE_LIMIT)
+            users.change(customers[-1], dict(TRADE_ADDRESS), None)
             yield f"an account for {CUSTOMERS[-1]['name']}"
         yield from offers.add_tiers(found, (customers[3], customers[-1]), now)
     if is_chain:

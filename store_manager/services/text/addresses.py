@@ -17,6 +17,7 @@ _FORMS = {
 def write(place: object, home: str | None) -> str:
     """Return the lines of a shop's or a party's address. They name its country, in English, unless that is `home`."""
     parts = {name: getattr(place, name) or "" for name in ("street", "postcode", "city", "province", "country")}
+    parts["postcode"] = parts["postcode"].upper()
     country = parts["country"]
     lines = [parts["street"], *_FORMS.get(country, _USUAL_FORM).format(**parts).split("\n")]
     if country != home:

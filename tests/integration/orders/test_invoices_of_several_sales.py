@@ -3,6 +3,7 @@
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from itertools import takewhile
 from uuid import UUID, uuid4
 
 import pytest
@@ -10,6 +11,7 @@ from cassandra.cqlengine.connection import get_session
 from lxml import etree
 
 from store_manager.controllers.mail import bodies
+from store_manager.controllers.mail.documents import compose_invoice
 from store_manager.dao import invoices as invoice_rows
 from store_manager.database.statements import Statement
 from store_manager.errors import InvoiceExists
@@ -112,6 +114,41 @@ def test_a_month_on_account_has_one_invoice_with_the_taxes_that_were_booked(api,
     assert len(table.splitlines()) == 2
     assert "; ".join(invoice["order_numbers"]) in table
     assert audit("2041-03") == []
+
+
+@pytest.mark.parametrize("is_collective", [True, False])
+def test_after_a_return_the_paper_and_the_mail_ask_for_what_remains(api, sell, item, user_id, travel, is_collective):
+    def bring_back():
+        api.on(sale, "returns", items=[one(item)])
+
+    def sums():
+        lines = lines_of(api, invoice)
+        start = lines.index("Total (CAD) | $36.00")
+        return list(takewhile(bool, lines[start + 1 :]))
+
+    with travel.to(day_of(2043, 3, 4)):
+        sale = sell()
+        bring_back()
+        invoice = invoice_together(api, [sale]) if is_collective else api.on(sale, "invoices")
+        assert sums()[1:3] == ["Returns without a credit note yet | \u2212$12.00", "Still due on 4 March 2043 | $24.00"]
+        note = api.on(sale, "invoices", entry=2)
+        api.call("POST", f"/users/{user_id}/account/payments", amount=5, method="CARD")
+        api.call("POST", f"/users/{user_id}/account/write-offs", amount=1)
+        assert sums()[:4] == [
+            "Amount invoiced to your account | $36.00",
+            f"Credit note {note['number']} of 4 March 2043 | \u2212$12.00",
+            "Payments and other changes to your account | \u2212$5.00",
+            "Still due on 4 March 2043 | $19.00",
+        ]
+        with api.app.test_request_context():
+            mail = compose_invoice(invoice["number"], "roy@example.com", "en")
+        assert "$19.00 due by 11 March 2043" in " ".join(mail["text_body"].split())
+        api.call("POST", f"/users/{user_id}/account/payments", amount=19, method="CARD")
+        text = "\n".join(lines_of(api, invoice))
+        assert ("Nothing remains to pay" in text, "To pay by" in text) == (True, False)
+        cancel(api, note)
+        cancel(api, invoice)
+        assert sums()[0] == "Amount due | $36.00"
 
 
 def test_sales_that_were_paid_partly_in_rounded_cash_add_up(api):

@@ -75,7 +75,7 @@ def test_sales_whose_rounded_taxes_the_rules_would_refuse_have_no_xml(days, has_
 
 
 @pytest.mark.parametrize(
-    ("edition", "name", "digest"), [(2, "purchase-order", "88e4fb90def5b619"), (3, "paper-3", "cb201ee7eeb203c7")]
+    ("edition", "name", "digest"), [(2, "purchase-order", "88e4fb90def5b619"), (3, "paper-3", "4902ab8329e7e79f")]
 )
 def test_each_edition_keeps_its_style_sheet(client, edition, name, digest):
     assert f'href="/static/receipt/{name}.css"' in invoice_documents.render_page(list_issued(edition)["exempt"])

@@ -95,7 +95,7 @@ export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }
       h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
       h(Field, { name: "phone", label: t("phone"), hint: t("optional"), kind: "tel", maxLength: 40 }),
       h(Field, { name: "email", label: t("email"), hint: t("optional"), kind: "email", maxLength: 254 }),
-      may("batch_prices") && h(GroupField, { typed: form.values.customer_group }),
+      may("batch_prices") && h(GroupField, { typed: form.values.customer_group, saved: user?.customer_group }),
       usesInvoices() &&
         h(
           "details",

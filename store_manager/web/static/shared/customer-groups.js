@@ -40,15 +40,23 @@ export const useGroups = () => useLoad(async () => (maySeeGroups() ? readGroups(
 /** @param {Group[] | undefined} groups @param {string} name */
 export const findGroup = (groups, name) => groups?.find((one) => isSameGroup(one.name, name));
 
-/** The field of a customer's form. Its hint says which prices the typed group gets. @param {{ typed?: string | null }} props */
-export function GroupField({ typed }) {
+/** @param {Promotion[]} promotions */
+const namesOf = (promotions) => promotions.map((one) => one.name).join(", ");
+
+/** The field of a customer's form. Its hint says which prices the typed group gets, and which of the `saved` one it lacks. @param {{ typed?: string | null, saved?: string | null }} props */
+export function GroupField({ typed, saved }) {
   const groups = useGroups().data;
-  const names = findGroup(groups, typed ?? "")?.promotions.map((one) => one.name) ?? [];
-  const prices = names.length > 0 ? t("gets", { names: names.join(", ") }) : t("usual_prices");
+  const [gets, had] = [typed, saved].map((name) => findGroup(groups, name ?? "")?.promotions ?? []);
+  const lost = had.filter((one) => !gets.includes(one));
+  const prices = gets.length > 0 ? t("gets", { names: namesOf(gets) }) : t("usual_prices");
+  const hints = [
+    groups && typed?.trim() ? prices : t("field_hint"),
+    lost.length > 0 && t("loses", { names: namesOf(lost) }),
+  ];
   return h(Field, {
     name: "customer_group",
     label: t("group"),
-    hint: groups && typed?.trim() ? prices : t("field_hint"),
+    hint: hints.filter(Boolean).join(" "),
     maxLength: MAX_GROUP_LENGTH,
     suggestions: groups?.length ? groups.map((one) => one.name) : undefined,
   });

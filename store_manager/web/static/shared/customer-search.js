@@ -19,9 +19,9 @@ export const describeCustomer = (user) => [user.name, user.phone ?? user.email].
 
 /**
  * Return the `search` with its results, the dialog for a `newCustomer`, and the `text` that is typed.
- * @param {boolean} mayAdd @param {(user: User) => void} onChoose
+ * @param {boolean} mayAdd @param {(user: User) => void} onChoose @param {string} [unreachable] What it says without the server.
  */
-export function useCustomerSearch(mayAdd, onChoose) {
+export function useCustomerSearch(mayAdd, onChoose, unreachable) {
   const [typed, setTyped] = useState("");
   const [isAdding, setAdding] = useState(false);
   const text = typed.trim();
@@ -44,6 +44,7 @@ export function useCustomerSearch(mayAdd, onChoose) {
     loaded(
       found,
       (page) => page && (page.users.length ? page.users.map(choice) : h("p", { class: "soft" }, t("no_customer"))),
+      unreachable,
     ),
     text &&
       mayAdd &&

@@ -35,23 +35,27 @@ const LENGTHS = {
 
 export const usesInvoices = () => Boolean(shop()?.street);
 
-/** @param {keyof typeof LENGTHS} name @param {boolean} required */
-const detailField = (name, required) => h(Field, { name, label: t(name), maxLength: LENGTHS[name], required });
+/** @param {keyof typeof LENGTHS} name @param {boolean} required @param {string} [hint] */
+const detailField = (name, required, hint) =>
+  h(Field, { name, label: t(name), maxLength: LENGTHS[name], required, hint });
+
+/** Return the hint of an optional field. Only beside required ones does it need any. @param {boolean} areOthersRequired */
+const optionalHint = (areOthersRequired) => (areOthersRequired ? texts("customers")("optional") : undefined);
 
 /** Return the fields of an address, without its country. @param {boolean} required */
-export const addressFields = (required, { needsPostcode = required } = {}) => [
+export const addressFields = (required, { needsPostcode = required, marksOptional = false } = {}) => [
   detailField("street", required),
   detailField("postcode", needsPostcode),
   detailField("city", required),
-  detailField("province", false),
+  detailField("province", false, optionalHint(marksOptional)),
 ];
 
 /** Return the fields of a buyer. @param {boolean} needsAddress */
 export const detailFields = (needsAddress) => [
-  addressFields(needsAddress),
+  addressFields(needsAddress, { marksOptional: needsAddress }),
   h(CountryField, { required: needsAddress }),
-  detailField("tax_number", false),
-  detailField("business_number", false),
+  detailField("tax_number", false, optionalHint(needsAddress)),
+  detailField("business_number", false, optionalHint(needsAddress)),
 ];
 
 /** @param {Schema<"Country">[]} countries @param {Values} [more] */
@@ -167,6 +171,16 @@ function listLacking({ taxes }) {
   return needed.filter((name) => name !== "province" && !settings[name]).map((name) => t(name));
 }
 
+/** Return the last invoice of a customer who has no address. Without it, the form only stays empty. @param {Schema<"User"> | null} customer */
+export async function findLastInvoice(customer) {
+  if (!customer || customer.street) {
+    return undefined;
+  }
+  const request = { query: { user_id: customer.user_id, limit: 1 }, quiet: true };
+  const page = await call("GET", "/invoices", request).catch(() => null);
+  return page?.invoices[0];
+}
+
 /** @param {{ order_id: string, onClose: () => void }} props */
 function InvoiceDialog({ order_id, onClose }) {
   const language = useForm({ lang: shop()?.language });
@@ -180,7 +194,8 @@ function InvoiceDialog({ order_id, onClose }) {
     const path = { user_id: String(order.user_id) };
     const needsCustomer = order.user_id && standing.length === 0;
     const customer = needsCustomer ? await call("GET", "/users/{user_id}", { path }).catch(() => null) : null;
-    return { order, customer, standing, invoices: invoices.reverse() };
+    const last = invoices.length === 0 ? await findLastInvoice(customer) : undefined;
+    return { order, customer, last, standing, invoices: invoices.reverse() };
   }, [order_id]);
 
   /** @param {Schema<"InvoiceNew">} body */
@@ -194,7 +209,7 @@ function InvoiceDialog({ order_id, onClose }) {
   return h(
     Dialog,
     { title: t("invoice"), onClose },
-    loaded(load, ({ order, customer, standing, invoices }) => {
+    loaded(load, ({ order, customer, last, standing, invoices }) => {
       const documents = invoices.map((invoice) => {
         const stands = standing.includes(invoice);
         const hasNotes = standing.some(({ corrects }) => corrects === invoice.number);
@@ -219,7 +234,7 @@ function InvoiceDialog({ order_id, onClose }) {
       });
       if (standing.length === 0) {
         const wrong = invoices.at(-1);
-        const form = may("issue_invoice") && h(BuyerForm, { order, customer, wrong, issue, onClose });
+        const form = may("issue_invoice") && h(BuyerForm, { order, customer, last, wrong, issue, onClose });
         return h("div", { class: "stack" }, documents, form || (!wrong && h("p", null, t("none"))));
       }
       const credited = standing.filter(({ kind }) => kind === "CREDIT_NOTE").map(({ entry }) => entry);
@@ -240,11 +255,12 @@ function InvoiceDialog({ order_id, onClose }) {
 }
 
 /**
- * After a cancellation, the form begins with the details that were `wrong`.
- * @param {{ order: Order, customer: Schema<"User"> | null, wrong?: Invoice, issue: (body: Schema<"InvoiceNew">) => Promise<void>, onClose: () => void }} props
+ * The form begins with the customer's details, or else those of their `last` invoice. After a cancellation, it has those that were `wrong`.
+ * @param {{ order: Order, customer: Schema<"User"> | null, last?: Invoice, wrong?: Invoice, issue: (body: Schema<"InvoiceNew">) => Promise<void>, onClose: () => void }} props
  */
-export function BuyerForm({ order, customer, wrong, issue, onClose }) {
-  const form = useForm({ ...customer, country: customer?.country ?? shop()?.country, ...wrong, ...wrong?.buyer });
+export function BuyerForm({ order, customer, last, wrong, issue, onClose }) {
+  const own = Object.fromEntries(Object.entries(customer ?? {}).filter(([, value]) => value !== null));
+  const form = useForm({ country: shop()?.country, ...last?.buyer, ...own, ...wrong, ...wrong?.buyer });
   const lacking = listLacking(order);
   /** @param {Values} values */
   function onSubmit(values) {
@@ -267,10 +283,10 @@ export function BuyerForm({ order, customer, wrong, issue, onClose }) {
   return h(
     Form,
     { form, submit: t("issue"), onSubmit, onCancel: onClose },
-    h("p", { class: "soft" }, t("never_changes")),
+    h("p", { class: "soft" }, t("never_changes"), last && ` ${t("details_from", { number: last.number })}`),
     h(Field, { name: "name", label: t("name"), required: true, maxLength: 200 }),
+    h(Field, { name: "buyer_order_number", label: t("buyer_order_number"), hint: optionalHint(true), maxLength: 100 }),
     detailFields(true),
-    h(Field, { name: "buyer_order_number", label: t("buyer_order_number"), maxLength: 100 }),
     order.tax_exemption && h(Field, { name: "exemption_kind", label: t("exemption_kind"), kind: "select", options }),
   );
 }

@@ -37,7 +37,8 @@ const orders = texts("orders");
  */
 export function useCustomerChoice(till, customer, onChoose, { offersNewNote = false } = {}) {
   const mayAdd = till.isOnline && till.may("create_user");
-  const { search, newCustomer, text } = useCustomerSearch(mayAdd, (user) => onChoose(customerOf(user)));
+  const unreachable = t("no_customer_offline");
+  const { search, newCustomer, text } = useCustomerSearch(mayAdd, (user) => onChoose(customerOf(user)), unreachable);
   function requireChoice() {
     if (text) {
       throw new Mistake(t(mayAdd ? "customer_not_chosen" : "customer_not_added", { text }));

@@ -81,14 +81,15 @@ export function usePages(loadPage, dependencies, { mayBeginEmpty = false } = {})
  * Show loaded data, or that it is loading, or why it failed.
  * @template T
  * @param {Load<T>} load @param {(data: T) => ComponentChildren} show
+ * @param {string} [unreachable] What it says if the server does not answer.
  * @returns {ComponentChildren}
  */
-export function loaded({ data, error, reload }, show) {
+export function loaded({ data, error, reload }, show, unreachable = t("unreachable")) {
   const retry = h("button", { type: "button", class: "quiet", onClick: reload }, t("retry"));
   // A read saves nothing, so its outcome is not in doubt.
   const isUnreachable = error instanceof Unanswered && !error.code;
   return [
-    error ? h(Notice, { kind: "bad" }, h("p", null, isUnreachable ? t("unreachable") : explain(error)), retry) : null,
+    error ? h(Notice, { kind: "bad" }, h("p", null, isUnreachable ? unreachable : explain(error)), retry) : null,
     data !== undefined ? show(data) : !error && h("p", { class: "loading soft", role: "status" }, t("loading")),
   ];
 }

@@ -111,7 +111,7 @@ function CustomerPage({ user, reload }) {
       title: user.name ?? t("customer"),
       picture: avatar(user),
       marks: user.tax_exemption && h("span", { class: "mark" }, t("exempt")),
-      note: records("customer_since", { day: date(user.created_at) }),
+      note: records("customer_added", { day: date(user.created_at) }),
       actions: [
         may("change_user") && h(DialogButton, { label: texts("ui")("edit"), dialog: editor }),
         accountProps && h(TakePayment, accountProps),

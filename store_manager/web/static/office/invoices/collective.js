@@ -1,6 +1,6 @@
 // One invoice for a customer's sales on account of one month.
 
-import { BuyerForm, explainMissingDetails, titleOf } from "../../shared/invoices.js";
+import { BuyerForm, explainMissingDetails, findLastInvoice, titleOf } from "../../shared/invoices.js";
 import { moneyOf, unitsOf } from "../../shared/orders/labels.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
@@ -57,6 +57,16 @@ async function issueCreditNotes(sales) {
   return [...lacking];
 }
 
+/** Return what the invoice's form begins with. @param {Schema<"User">} customer @param {string} order_id The first sale. */
+async function readBasis(customer, order_id) {
+  const [order, { invoices }] = await Promise.all([
+    call("GET", "/orders/{order_id}", { path: { order_id } }),
+    call("GET", "/invoices", { query: { order_id, limit: 1 } }),
+  ]);
+  const [wrong] = invoices;
+  return { order, wrong, last: wrong ? undefined : await findLastInvoice(customer) };
+}
+
 /** @param {{ userId: string, month: string }} props */
 export function NewInvoice({ userId, month }) {
   const load = useLoad(async () => {
@@ -77,7 +87,7 @@ function Choice({ customer, sales, month }) {
   const usualChoice = (location) => new Set(idsOf(salesAt(location).slice(0, MAX_SALES)));
   const [location, setLocation] = useState(locations[0]);
   const [selected, select] = useState(usualChoice(location));
-  const [firstOrder, setFirstOrder] = useState(/** @type {Schema<"Order"> | null} */ (null));
+  const [basis, setBasis] = useState(/** @type {Awaited<ReturnType<typeof readBasis>> | null} */ (null));
   const offered = salesAt(location);
   const chosen = offered.filter((sale) => selected.has(sale.order_id));
   const sold = total(chosen, (sale) => sale.total);
@@ -90,7 +100,7 @@ function Choice({ customer, sales, month }) {
     if (chosen.length === 0 || chosen.length > MAX_SALES) {
       throw new Mistake(t("choose_sales", { most: MAX_SALES }));
     }
-    setFirstOrder(await call("GET", "/orders/{order_id}", { path: { order_id: chosen[0].order_id } }));
+    setBasis(await readBasis(customer, chosen[0].order_id));
   }
 
   /** A sale that the store refuses leaves the choice, so that the next tap invoices the others. @param {unknown} error @returns {never} */
@@ -130,7 +140,7 @@ function Choice({ customer, sales, month }) {
     select(usualChoice(code));
   }
 
-  const onClose = () => setFirstOrder(null);
+  const onClose = () => setBasis(null);
   const options = locations.map((code) => [code, locationName(code)]);
   const [name, day, amount] = saleColumns();
   return h(
@@ -176,11 +186,11 @@ function Choice({ customer, sales, month }) {
         amount,
       ],
     }),
-    firstOrder &&
+    basis &&
       h(
         Dialog,
         { title: `${t("invoice")} · ${summary}`, onClose },
-        h(BuyerForm, { order: firstOrder, customer, issue, onClose }),
+        h(BuyerForm, { ...basis, customer, issue, onClose }),
       ),
   );
 }

@@ -1,6 +1,7 @@
 // One invoice or credit note: what is due, its sales, and the documents that correct it.
 
 import { cancelInvoice, InvoiceButtons, noteOf, paymentMark, signedTotal, titleOf } from "../../shared/invoices.js";
+import { moneyOf, unitsOf } from "../../shared/orders/labels.js";
 import { printInvoice } from "../../shared/orders/printing.js";
 import { call } from "../../ui/api.js";
 import { date, money } from "../../ui/formats.js";
@@ -52,9 +53,11 @@ export function OneInvoice({ number }) {
 function figuresOf(invoice) {
   const { amount_due, amount_overdue, currency, due_on } = invoice;
   const isDue = Number(amount_due) > 0;
+  const settled = unitsOf(invoice.total) - unitsOf(amount_due);
   const note = Number(amount_overdue) > 0 && texts("records")("overdue", { amount: money(amount_overdue, currency) });
   return [
     { label: t("total"), value: signedTotal(invoice) },
+    isDue && settled > 0n && { label: t("settled"), value: moneyOf(settled), note: t("settled_note") },
     isDue && { label: t("amount_due"), value: money(amount_due, currency), note, isAlarming: true },
     isDue && due_on !== null && { label: t("due_on"), value: date(due_on) },
   ];
@@ -125,7 +128,10 @@ const detailsOf = ({ user_id, buyer, buyer_order_number, corrects, location, iss
         t("customer"),
         user_id && may("get_user") ? h("a", { href: href("customers", user_id) }, buyer.name) : buyer.name,
       ],
-      [texts("customers")("address"), [buyer.street, buyer.postcode, buyer.city].filter(Boolean).join(", ")],
+      [
+        texts("customers")("address"),
+        [buyer.street, buyer.postcode?.toUpperCase(), buyer.city].filter(Boolean).join(", "),
+      ],
       [t("buyer_order_number"), buyer_order_number],
       [t("corrects"), corrects && h("a", { href: href("invoices", corrects) }, corrects)],
       [texts("ui")("location"), isChain() && locationName(location)],

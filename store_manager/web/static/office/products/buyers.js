@@ -18,16 +18,17 @@ import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
-import { loadedRecord } from "../record.js";
+import { loadedRecord, mailLink } from "../record.js";
 import { partOf } from "../record-lists.js";
 import { named } from "../scope.js";
 import { Section } from "../section.js";
+import { rowsByCustomer } from "./buyer-rows.js";
 
 /** @import { Period } from "../../shared/orders/period.js" */
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Column } from "../../ui/list/list.js" */
 /** @import { Product } from "../goods/catalogue.js" */
-/** @typedef {Schema<"Buyer">} Buyer */
+/** @import { BuyerRow } from "./buyer-rows.js" */
 
 const t = texts("buyers");
 
@@ -41,21 +42,31 @@ export function buyersAddress({ product_id, pack_of, tracked }) {
   return maySeeBuyers() && (tracked !== false || Boolean(pack_of)) && href("products", pack_of ?? product_id, "buyers");
 }
 
-/** @param {boolean} isWhole With all columns. @returns {(Column<Buyer> | false)[]} */
+/** @param {import("../../ui/preact.js").ComponentChildren} item @param {number} index */
+const withComma = (item, index) => [index > 0 && ", ", item];
+
+/** @param {boolean} isWhole With all columns. @returns {(Column<BuyerRow> | false)[]} */
 const columnsOf = (isWhole) => [
   { title: texts("customers")("customer"), isLong: true, cell: (buyer) => buyer.name },
   {
     title: t("contact"),
     place: "note",
-    cell: ({ phone, email }) => (phone ? h("span", { class: "number" }, phoneLink(phone)) : email),
+    cell: ({ phone, email }) => (phone ? h("span", { class: "number" }, phoneLink(phone)) : mailLink(email)),
   },
   { title: t("day"), place: "mark", cell: (buyer) => h("span", { class: "number" }, date(buyer.at)) },
-  isWhole && isChain() && { title: texts("ui")("location"), cell: (buyer) => locationName(buyer.location) },
+  isWhole &&
+    isChain() && {
+      title: texts("ui")("location"),
+      cell: ({ sales }) => [...new Set(sales.map((sale) => locationName(sale.location)))].join(", "),
+    },
   isWhole && {
     title: t("sale"),
     place: "note",
-    brief: (buyer) => h("span", { class: "number" }, buyer.order_number),
-    cell: (buyer) => h("a", { class: "number sale-of-buyer", href: href("sales", buyer.order_id) }, buyer.order_number),
+    brief: ({ sales }) => sales.map((sale) => h("span", { class: "number" }, sale.order_number)).flatMap(withComma),
+    cell: ({ sales }) =>
+      sales
+        .map((sale) => h("a", { class: "number sale-of-buyer", href: href("sales", sale.order_id) }, sale.order_number))
+        .flatMap(withComma),
   },
   {
     title: texts("records")("quantity"),
@@ -66,7 +77,7 @@ const columnsOf = (isWhole) => [
   },
 ];
 
-/** @type {{ keyOf: (buyer: Buyer) => string, linkTo: (buyer: Buyer) => string }} */
+/** @type {{ keyOf: (buyer: BuyerRow) => string, linkTo: (buyer: BuyerRow) => string }} */
 const ROWS = { keyOf: (buyer) => buyer.order_id, linkTo: (buyer) => href("customers", buyer.user_id) };
 
 /** Draws nothing unless one of the latest sales has a customer. @param {{ product: Product, location: string }} props */
@@ -80,7 +91,7 @@ export function RecentBuyers({ product, location }) {
       { title: t("recent"), buttons: linkButton(String(buyersAddress(product)), t("all")) },
       list({
         label: t("recent"),
-        rows: partOf(load, (page) => page.buyers),
+        rows: partOf(load, (page) => page.buyers.map((sale) => ({ ...sale, sales: [sale] }))),
         empty: null,
         columns: columnsOf(false),
         ...ROWS,
@@ -142,7 +153,7 @@ function BuyerList({ productId, name, back }) {
     list({
       label: t("buyers"),
       chips: h(PeriodChip, state.bind("period")),
-      rows: partOf(load, (all) => all.buyers),
+      rows: partOf(load, (all) => rowsByCustomer(all.buyers)),
       isWhole: true,
       wraps: true,
       summary: counts,

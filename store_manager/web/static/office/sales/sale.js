@@ -1,5 +1,6 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
+import { sum } from "../../shared/amounts.js";
 import { coverageOf, paymentMark, titleOf } from "../../shared/invoices.js";
 import { OrderAddress } from "../../shared/orders/address.js";
 import { phoneLink, ReadyMail, useCustomer } from "../../shared/orders/contact.js";
@@ -87,17 +88,27 @@ function correctionButtons(order, reload) {
   );
 }
 
+/** Return the payments that are on the customer's account now, with their corrections. @param {Order["entries"]} entries */
+const listOnAccount = (entries) =>
+  entries
+    .filter(({ kind }) => kind === "PAYMENT")
+    .map((paid) => [paid, ...entries.filter(({ kind, payment }) => kind === "CORRECTION" && payment === paid.number)])
+    .filter((versions) => versions.at(-1)?.method?.endsWith("STORE_ACCOUNT"))
+    .flat();
+
 /** @param {Order} order */
 function figuresOf({ lines, status, total, paid, paid_back, due, currency, entries }) {
   // An offline sale counts as paid in full, whatever its till has collected.
   const payments = entries.filter((entry) => entry.kind !== "REFUND").map(collected);
-  const taken = payments.length > 0 ? decimalOf(payments.reduce((sum, units) => sum + units)) : paid;
-  const itemCount = lines.reduce((sum, line) => sum + (line.unit ? 1 : line.quantity), 0);
+  const charged = sum(listOnAccount(entries).map(collected));
+  const taken = payments.length > 0 ? decimalOf(sum(payments) - charged) : paid;
+  const itemCount = lines.reduce((count, line) => count + (line.unit ? 1 : line.quantity), 0);
   /** @param {string} label @param {string} amount */
   const figure = (label, amount) => ({ label, value: money(amount, currency) });
   return [
     lines.length > 0 && figure(orders("total"), total),
-    lines.length > 0 && figure(records("paid"), taken),
+    lines.length > 0 && (charged === 0n || Number(taken) > 0) && figure(records("paid"), taken),
+    charged > 0n && figure(orders("method_STORE_ACCOUNT"), decimalOf(charged)),
     status === "CONFIRMED" && figure(orders("due"), due),
     Number(paid_back) > 0 && figure(orders("paid_back"), paid_back),
     lines.length > 0 && { label: orders("items"), value: number(itemCount) },
