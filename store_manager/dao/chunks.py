@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from datetime import date
 from itertools import islice
 from typing import TYPE_CHECKING, TypeVar
-from uuid import UUID
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Hashable, Iterable, Iterator
 
-KeyT = TypeVar("KeyT", UUID, str, date)
+KeyT = TypeVar("KeyT", bound="Hashable")
 
 
 def split(keys: Iterable[KeyT], size: int) -> Iterator[list[KeyT]]:
