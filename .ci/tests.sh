@@ -27,6 +27,7 @@ job_drills() {
     { command -v avahi-daemon && command -v certutil && command -v ip && command -v age && grep mdns /etc/nsswitch.conf; } >/dev/null \
         || install_packages avahi-daemon libnss-mdns libnss3-tools iproute2 age
     compgen -G '/usr/lib/*/faketime' >/dev/null || install_packages libfaketime
+    command -v systemd-nspawn >/dev/null || install_packages systemd-container
     interruptible make --no-print-directory drill
 }
 
