@@ -118,7 +118,7 @@ def started(cluster: LocalCluster) -> Iterator[None]:
     """Start the nodes, and stop them when the block ends."""
     # Apart from `up`: its progress bar can't be inside another one.
     jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release), console)
-    with showing_steps("Cassandra") as report:
+    with showing_steps("Preparing the database") as report:
         cluster.up(report)
     try:
         yield

@@ -183,7 +183,7 @@ def restore_shop(
 def sync_schema(deployment: Deployment, settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
     """Sync the schema with the Models. Then finish an upgrade, or offer a new store the sample data."""
     with closing(connections.connect(settings)) as database:
-        with showing_steps("Schema") as report:
+        with showing_steps("Checking the tables") as report:
             synced = sync(
                 database,
                 settings,
