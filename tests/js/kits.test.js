@@ -6,6 +6,7 @@ import {
   problemOfKit,
 } from "../../store_manager/web/static/office/promotions/kit-figures.js";
 import { add, EMPTY, priceBasket, takeOut } from "../../store_manager/web/static/till/basket/basket.js";
+import { KitFigures } from "../../store_manager/web/static/till/basket/kit-figures.js";
 import { asProduct } from "../../store_manager/web/static/till/basket/kits.js";
 import { Catalogue } from "../../store_manager/web/static/till/catalogue.js";
 import { Shelf } from "../../store_manager/web/static/till/grid/tiles.js";
@@ -68,6 +69,20 @@ test("a kit whose parts have become cheaper costs what they cost, and the slip s
   const priced = price(basket, TENTH, HAMPER);
   assert.deepEqual([kitsOf(priced), priced.total], [[["Hamper", 1, 1743n]], 1743n]);
   assert.deepEqual(slipOf(basket, priced, [], 2).kits, ["Hamper"]);
+});
+
+test("a quoted kit whose price has risen does not say that its parts cost less", () => {
+  const lines = basketOf([TEA, 1], [MUG, 1]).lines.map((line, quoteLine) => ({ ...line, quoteLine }));
+  const quote = {
+    lines: lines.map((one) => ({ ...one.product, unit_price: one.price, quantity: 1, discount: "0" })),
+    savings: [{ promotion_id: SMALL.name, name: SMALL.name, line: 1, amount: "2.36" }],
+  };
+  function labelOf(basket) {
+    const [row] = KitFigures({ till: { places: 2 }, cart: { priced: price(basket, SMALL), isPaying: true } });
+    return row.props.children[0].props.children;
+  }
+  assert.doesNotMatch(labelOf({ ...EMPTY, lines, quote }), /cheaper|cost less/);
+  assert.match(labelOf(basketOf([{ ...TEA, price: "1.00" }, 1], [MUG, 1])), /cheaper|cost less/);
 });
 
 test("the parts of a kit leave the last lines first, also across serial numbers", () => {

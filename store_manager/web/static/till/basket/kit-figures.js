@@ -16,7 +16,8 @@ export function KitFigures({ till, cart }) {
   return kits.map(({ promotion, count, price }) => {
     const { promotion_id, name } = promotion;
     const saving = savings.find((one) => one.promotionId === promotion_id);
-    const isCheaper = price < toUnits(promotion.price ?? "0", places) * BigInt(count);
+    // A kit that saves something can be below today's price too, if a quote has fixed the saving.
+    const isCheaper = !saving && price < toUnits(promotion.price ?? "0", places) * BigInt(count);
     function remove() {
       cart.removeKit(promotion);
       focusField();
