@@ -139,18 +139,6 @@ def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
     page.click("Save")
     page.see("$20.70", "Change the items")
 
-    site.patch(week, {"percent": 20})
-    page.driver.refresh()
-    page.click("Change the items")
-    page.see("the promotions as they were when the order was placed")
-    total_is(page, "$20.70")
-    scan(page, tea["barcode"])
-    total_is(page, "$31.04")
-    assert orders_of(site, tea)[-1]["total"] == "20.70"
-    page.click("Save")
-    page.see("$31.04", "Change the items")
-    site.patch(week, {"percent": 10})
-
     page.open(f"/counter#/orders/{sale['order_id']}")
     page.click("Exchange")
     page.field("Scan the new items").send_keys(f"3*{tea['barcode']}", Keys.ENTER)

@@ -193,6 +193,8 @@ def test_an_unset_column_keeps_its_value_and_writes_no_tombstone(database: Datab
 
 
 def test_every_declared_statement_is_prepared_at_the_start(database: Database) -> None:
+    database.session._prepared.clear()  # the statements of earlier tests may have pushed some out
+    database.prepare()
     assert {statement.cql for statement in STATEMENTS} <= set(database.session.prepared)
     text = " ".join(database.session.prepared)
     unnamed = {model.__table_name__ for model in MODELS if f"{{keyspace}}.{model.__table_name__} " not in text}

@@ -274,6 +274,7 @@ export async function saveOrder(till, order, onCovered, expected_total = till.ca
     const total = String(error.problem.total);
     const isAccepted = await confirm({
       title: t("other_total", { total: till.money(total) }),
+      text: t("other_total_text"),
       action: t("save_order"),
     });
     return isAccepted ? saveOrder(till, order, onCovered, total) : undefined;

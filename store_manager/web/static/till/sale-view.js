@@ -9,7 +9,6 @@ import { Action } from "../ui/notice.js";
 import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { CartLines } from "./basket/cart-lines.js";
-import { useOrderTotal } from "./basket/order-total.js";
 import { CodeDialog, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
 import { needsApproval, prepare, saveOrder, sell } from "./checkout.js";
@@ -41,7 +40,6 @@ export function SaleView({ till }) {
   const { order, customer } = cart.basket;
   const [dialog, setDialog] = useState(/** @type {OpenDialog | null} */ (null));
   useScanField(till, { label: t("scan"), cart });
-  useOrderTotal(till);
   const { isPaying } = cart;
   const [isSheetOpen, setSheetOpen] = useState(false);
   useLayoutEffect(() => setSheetOpen(Boolean(order)), [cart.isEmpty, order?.order_id]);

@@ -40,7 +40,6 @@ import { isMoney } from "./tenders.js";
  * @property {string | null} [customerGroup] The group that its customer had when it was placed.
  * @property {Shop | null} [shop] Tells the taxes of additional units.
  * @property {Campaign} [campaign] The promotions of its time and place, if it has any.
- * @property {string | undefined} [correction] The minor units by which the server's total exceeds the till's own.
  * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from, if it has promotions.
  *
  * @typedef {object} Basket
@@ -343,10 +342,8 @@ export function priceBasket(basket, shop, at) {
   const priced = price([...goods, ...loads], [...quoted, ...given], { ...terms, offers, kept });
   const ofGoods = priced.savings.filter(({ offer }) => offer?.promotion.kind !== "spend");
   const lineSavings = lines.map((_, index) => sum(ofGoods.map((saving) => saving.lines[index] ?? 0n)));
-  const own = {
+  return {
     ...priced,
-    /** The total without the correction of an order. */
-    ownTotal: priced.total,
     /** What each line saves, without its share of the savings from a minimum spend. */
     lineSavings,
     hasGroupSaving: campaign?.promotions.some(
@@ -366,14 +363,6 @@ export function priceBasket(basket, shop, at) {
         : undefined,
     loyalty: customer && shop.loyalty,
   };
-  if (!order?.correction || lines.length === 0) {
-    return own;
-  }
-  // The server tells only the total, and the till's own savings and taxes would not add up to it.
-  const total = priced.total + BigInt(order.correction);
-  /** @type {typeof own} */
-  const corrected = { ...own, savings: [], lineSavings: [], kits: [], taxes: {}, total: total > 0n ? total : 0n };
-  return corrected;
 }
 
 /**

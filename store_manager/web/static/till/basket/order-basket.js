@@ -67,7 +67,7 @@ export async function readBasketOfOrder(order_id, till) {
     isOfOrder: true,
   }));
   const untaxed = order.taxes.filter((tax) => Number(tax.amount) === 0).map((tax) => tax.code);
-  // The till knows only today's form of each promotion. `useOrderTotal` corrects the total that follows from it.
+  // The till knows only today's form of each promotion. If the server gets another total, the clerk is asked.
   const at = Date.parse(order.created_at);
   return {
     ...EMPTY,

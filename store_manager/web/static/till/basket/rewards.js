@@ -29,10 +29,9 @@ export function takesCodes({ isLocked, shop: { campaign } }) {
 
 /** Say what more pieces would save on a line, if they would. @param {Required<Props>} props @param {number | undefined} lineId */
 export function describeNextStep({ till, cart }, lineId) {
-  const next =
-    cart.isReturn || cart.basket.order?.correction
-      ? undefined
-      : cart.priced.nextStepOf(cart.basket.lines.findIndex(({ id }) => id === lineId));
+  const next = cart.isReturn
+    ? undefined
+    : cart.priced.nextStepOf(cart.basket.lines.findIndex(({ id }) => id === lineId));
   if (!next) {
     return undefined;
   }
@@ -45,9 +44,6 @@ export function describeNextStep({ till, cart }, lineId) {
 /** @param {Props} props */
 export function Rewards({ till, cart = till.cart }) {
   const { basket, priced } = cart;
-  if (basket.order?.correction && !cart.isEmpty) {
-    return h("div", { class: "rewards" }, h("p", { class: "soft small" }, t("former_promotions")));
-  }
   const campaign = basket.order?.campaign ?? till.shop.campaign;
   const isOpen = !(basket.order || cart.isPaying || cart.isReturn || till.isLocked);
   /** @param {string} code */
