@@ -41,9 +41,10 @@ setup: $(RUNNABLE)  ## Make this machine a shop's server, for its tablets (ARGS=
 CARE = test -x $(BIN)/store-manager || make --silent install; \
   exec $(BIN)/python -c 'from store_manager.cli import main; main(prog_name="store-manager")' $@ $(ARGS)
 
+# The statuses 1 and 3 are answers, which make would report as its own error.
 .PHONY: status
 status:  ## Say whether the shop sells, and what needs attention
-	@$(CARE)
+	@($(CARE)) || { status=$$?; case $$status in 1|3) ;; *) exit $$status;; esac; }
 
 .PHONY: log
 log:  ## Show the shop's log (ARGS=--follow, --warnings or "--lines 500")

@@ -50,14 +50,14 @@ class Watch:
         """Tell whether any process has warned of an outage, and none has told its end."""
         return machine_files.DATABASE_OUTAGE.path.exists()
 
-    def note_failure(self, reason: str) -> None:
+    def note_failure(self) -> None:
         """Count a look that has failed, and warn if that begins an outage."""
         self._held = self._due = None
         self._failed_looks += 1
         is_news = self._failed_looks == FAILED_LOOKS and not machine_files.NODE_OUTAGE.path.exists()
         if is_news and _create(machine_files.DATABASE_OUTAGE):
-            sentence = f"The database does not respond, so the tills sell offline. {reason}"
-            journald.write(journald.escape(sentence), Priority.WARNING)
+            sentence = "The database does not respond, so the tills sell offline. `make status` says what to do."
+            journald.write(sentence, Priority.WARNING)
 
     def note_success(self, *, was_told: bool) -> None:
         """Count a look that has succeeded. It ends only an outage that `was_told` before that look began."""

@@ -12,6 +12,7 @@ import click
 
 from store_manager.hosting.care import installations
 from store_manager.hosting.system import systemd
+from store_manager.utils.journald import Priority
 
 if TYPE_CHECKING:
     from store_manager.hosting.care.installations import Installation
@@ -35,14 +36,22 @@ def show(installation: Installation, lines: int, *, follow: bool, only_warnings:
             "with `make log`. `make setup` renews the unit."
         )
     command = ["journalctl", "--no-pager", "--no-hostname", f"--lines={lines}"]
-    command += [f"--unit={name}" for name in systemd.list_units(Path.cwd())]
     if only_warnings:
         command.append("--priority=warning")
     if follow:
         command.append("--follow")
+    command += _list_matches(systemd.list_units(Path.cwd()))
     with suppress(KeyboardInterrupt):
         if subprocess.call(_with_permission(command)) > 0:  # noqa: S603 - no shell
             raise click.ClickException("The log can't be read (see above).")
+
+
+def _list_matches(units: list[str]) -> list[str]:
+    """Match the units' own lines, and systemd's warnings about them. Values of one field, and `+`, mean "or"."""
+    own = [f"_SYSTEMD_UNIT={name}" for name in units]
+    about = [f"UNIT={name}" for name in units]
+    warnings = [f"PRIORITY={number}" for number in range(Priority.WARNING + 1)]
+    return [*own, "+", "_PID=1", *about, *warnings]
 
 
 def _with_permission(command: list[str]) -> tuple[str, ...]:

@@ -11,9 +11,12 @@ from http.client import HTTPException
 from typing import TYPE_CHECKING
 from urllib.error import HTTPError, URLError
 
+import psutil
+
 from store_manager import clocks, machine_files, readiness
 from store_manager.errors import StoreError
 from store_manager.hosting.high_availability import member_state
+from store_manager.hosting.node import processes
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system import systemd, version_switch
 
@@ -23,6 +26,9 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 ANSWER_TIMEOUT_S = 4.0
+
+NODE_START_S = 120.0
+"""A node that is younger may still be starting."""
 
 
 class Phase(Enum):
@@ -93,6 +99,20 @@ def _explain_closed_port() -> Phase:
     if membership and not membership.has_node:
         return Phase.AWAITING_DATA
     return Phase.UNKNOWN if has_newer_settings() else Phase.STARTING
+
+
+def has_stuck_node() -> bool:
+    """Tell whether a database that does not answer has a process that is not starting. Only a restart ends that."""
+    if member_state.is_shared():  # then the cause may be on the other machines
+        return False
+    with suppress(StoreError, psutil.Error):
+        clusters = map(local_nodes.find_cluster, local_nodes.list_shops())
+        running = [process for cluster in clusters for process in map(cluster.process, cluster.nodes) if process]
+        now_s = clocks.system_time().timestamp()
+        is_restarting = machine_files.NODE_OUTAGE.path.exists()
+        have_started = bool(running) and all(now_s - one.create_time() > NODE_START_S for one in running)
+        return any(map(processes.is_frozen, running)) or (have_started and not is_restarting)
+    return False
 
 
 def find_membership() -> Membership | None:

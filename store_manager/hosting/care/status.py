@@ -54,6 +54,12 @@ NEXT_STEPS = {
     Phase.UNKNOWN: "Once .env is as you want it, run `make restart`.",
 }
 
+RETRY_REASON = "the store waits for its next start"
+RETRY_STEP = (
+    "The last start has failed, but no cause is found now. The store tries again within 15 seconds. If `make status` "
+    "says the same in a minute, `make log` shows why."
+)
+
 
 @dataclass(frozen=True)
 class Status:
@@ -83,14 +89,15 @@ def examine(installation: Installation) -> Status:
             unreachable += faults.list_certificate_faults(settings)
         attention += unreachable
         attention += _list_machine_faults(settings, seen)
-    attention += _list_next_steps(settings, seen)
+    awaits_retry = seen.phase is Phase.FAILING and not attention
+    attention += [RETRY_STEP] if awaits_retry else _list_next_steps(settings, seen)
     if settings:
         backup = last_backups.find(settings, asks_database=seen.phase is Phase.SELLING)
         attention += last_backups.list_faults(settings, backup)
         facts = _list_facts(settings, seen, backup)
     attention += _list_reminders(installation, seen)
     sells_here = seen.phase is Phase.SELLING and not unreachable
-    headline = _choose_headline(seen.phase, selling_elsewhere, sells_here=sells_here)
+    headline = _choose_headline(seen.phase, selling_elsewhere, sells_here=sells_here, awaits_retry=awaits_retry)
     return Status(sells_here or bool(selling_elsewhere), headline, facts, attention)
 
 
@@ -111,12 +118,12 @@ def _list_other_sellers(settings: Settings | None) -> list[str]:
     return [name for name, is_selling in parallel.read_each(sells, addresses) if is_selling]
 
 
-def _choose_headline(phase: Phase, selling_elsewhere: list[str], *, sells_here: bool) -> str:
+def _choose_headline(phase: Phase, selling_elsewhere: list[str], *, sells_here: bool, awaits_retry: bool) -> str:
     if sells_here:
         return "The shop sells."
     if phase is Phase.UNKNOWN:
         return "The store runs, but .env has changed since its start. So it is not known whether it sells."
-    reason = REASONS.get(phase, "the store runs, but the tills can't reach it")
+    reason = RETRY_REASON if awaits_retry else REASONS.get(phase, "the store runs, but the tills can't reach it")
     if selling_elsewhere:
         return f"The shop sells on {' and '.join(selling_elsewhere)}, but not on this machine: {reason}."
     return f"The shop does not sell: {reason}."
@@ -143,6 +150,8 @@ def _list_next_steps(settings: Settings | None, seen: Observation) -> Iterator[s
     is_slow = started_at is not None and clocks.system_time() - started_at > SLOW_START
     if seen.phase is Phase.WITHOUT_DATABASE and settings and alarms.find_outage(settings):
         yield "Once the cause is gone, the store starts by itself within five minutes, or at once with `make restart`."
+    elif seen.phase is Phase.WITHOUT_DATABASE and phases.has_stuck_node():
+        yield "The database runs, but is stuck. Run `make restart`."
     elif seen.phase is Phase.STARTING and started_at and is_slow:
         yield f"The last start began {_describe_time(started_at)}. `make log` says what the store waits for."
     elif seen.phase is Phase.STOPPED and not seen.unit:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import psutil
 
-from store_manager.hosting.node import resources
+from store_manager.hosting.network import port_holders
 from store_manager.hosting.server.main import AddressError, PortForbidden, PortInUse, find_address
 from store_manager.settings import Settings
 
@@ -65,17 +65,10 @@ def keeping(settings: Settings) -> Iterator[None]:
             raise
         host, port = error.details["host"], error.details["port"]
         raise PortInUse(
-            f"Cannot listen at {host}:{port}: the port is in use by {_describe_listener(host, port)}. Stop that "
-            "program. Do not change HTTP_PORT, or the tills will not find the shop",
+            f"Cannot listen at {host}:{port}: the port is in use by {port_holders.describe(host, port)}. "
+            "Do not change HTTP_PORT, or the tills will not find the shop",
             **error.details,
         ) from error
-
-
-def _describe_listener(host: str, port: int) -> str:
-    with suppress(psutil.Error):
-        if pid := resources.find_listener(host, port):
-            return f"{psutil.Process(pid).name()} (process {pid})"
-    return f"another program, which `sudo ss -ltnp sport = {port}` names"
 
 
 def _require_free(host: str, port: int) -> int:

@@ -157,7 +157,9 @@ def _await_audit(settings: Settings, stopping: threading.Event, spans: list[tupl
     except OSError as error:
         journald.say(f"The audit did not start: {error}")
         return False
-    if audit.failure:
+    if audit.lacks_database and journald.is_wanted():  # the outage has its own warning
+        journald.write("The audit is put off, because the database does not respond.", journald.Priority.INFO)
+    elif audit.failure:
         journald.say(f"The audit did not finish: {audit.failure}")
     return not audit.failure
 

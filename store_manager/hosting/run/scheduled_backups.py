@@ -12,7 +12,7 @@ import click
 
 from store_manager import machine_files
 from store_manager.database import connections
-from store_manager.errors import StoreError
+from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.run import data_copies
 from store_manager.hosting.system import backup_identity
 from store_manager.maintenance.backups import disk_marker, generations, marks, saving
@@ -123,18 +123,31 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
                 elif (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(
                     end_if_stopping
                 ):
-                    trouble.end("The backups work again.")
+                    _tell_success(trouble)
                     failures = 0
                     if not alarms.list_open(settings):
                         data_copies.remove_expired()
         except Exception as error:  # noqa: BLE001 - whatever failed, the next backup must be tried
-            trouble.begin(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error}")
+            _tell_failure(trouble, error)
             if isinstance(error, BackupDiskMissing):
                 alarms.begin(settings, "BACKUP_DISK_MISSING", error.message)
             elif (failures := failures + 1) >= MAX_FAILURES:
                 alarms.begin(settings, "BACKUP_FAILED", str(error))
                 alarms.end(settings, "BACKUP_DISK_MISSING")
         stopping.wait(CHECK_EVERY_S)
+
+
+def _tell_success(trouble: journald.Trouble) -> None:
+    trouble.end("The backups work again.")
+    if journald.is_wanted():
+        journald.write("A scheduled backup was made.", journald.Priority.INFO)
+
+
+def _tell_failure(trouble: journald.Trouble, error: Exception) -> None:
+    if isinstance(error, DatabaseUnavailable) and journald.is_wanted():  # the outage has its own warning
+        journald.write("The backups wait, because the database does not respond.", journald.Priority.INFO)
+    else:
+        trouble.begin(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error}")
 
 
 def _share_new_generation(settings: Settings) -> None:

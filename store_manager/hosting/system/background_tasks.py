@@ -12,7 +12,7 @@ from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING, Any
 
 from store_manager import logs
-from store_manager.errors import StoreError
+from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.server import main as server
 from store_manager.maintenance.backups import saving
 
@@ -31,13 +31,14 @@ class BackgroundTask:
         self._child, self._messages = child, messages
         self._reason = f"The task {child.name.strip('_')} has ended with an error, which is in the log."
         self.progress = 0.0
+        self.lacks_database = False
 
     def has_ended(self) -> bool:
         """Read what the task has reported, and tell whether its process has ended."""
         is_alive = self._child.is_alive()
         while self._messages.poll():
-            if isinstance(message := self._messages.recv(), str):
-                self._reason = message
+            if isinstance(message := self._messages.recv(), tuple):
+                self._reason, self.lacks_database = message
             else:
                 self.progress = message
         return not is_alive
@@ -77,5 +78,5 @@ def _run(
     try:
         task(saving.with_long_timeouts(settings), parent.send, *arguments)
     except StoreError as error:
-        parent.send(error.message)
+        parent.send((error.message, isinstance(error, DatabaseUnavailable)))
         sys.exit(1)

@@ -47,7 +47,7 @@ If one of three machines is left, it may have newer data. First type in its stor
 2. Connect a machine with Debian 12 or later to the shop's network.{preparations}
 3. Type:
 
-   sudo apt-get install git make python3-venv
+   sudo apt-get install git make python3-venv iproute2 nano
    git clone {source} store-manager
    make -C store-manager setup ARGS={arguments}
 

@@ -33,7 +33,7 @@ def look(watch: log_outages.Watch, require_database: Callable[[], object]) -> No
     try:
         require_database()
         metadata_rows.find(STORE_ID)
-    except DatabaseUnavailable as error:
-        watch.note_failure(error.message)
+    except DatabaseUnavailable:
+        watch.note_failure()
     else:
         watch.note_success(was_told=was_told)

@@ -3,7 +3,7 @@
 import os
 import threading
 
-from store_manager.errors import NodeError
+from store_manager.errors import DatabaseUnavailable, NodeError
 
 
 def report_each(_settings, report, numbers):
@@ -22,3 +22,7 @@ def crash(_settings, _report):
 def report_pid_and_hang(_settings, report):
     report(os.getpid())
     threading.Event().wait()
+
+
+def miss_database(*_):
+    raise DatabaseUnavailable("No Cassandra node responds; check CASSANDRA_HOSTS")

@@ -20,7 +20,7 @@ from tests.support.hosting.cluster_commands import ROOT
 CACHE = Path("/var/cache/store-manager-test-host")
 RELEASE = "6ec018a6"
 PACKAGES = ("systemd", "systemd-sysv", "dbus", "sudo", "ca-certificates", "git", "make", "python3-venv")
-"""A server's minimum, and the three packages that the manual asks for."""
+"""A server's minimum, and those of the manual's packages that the store itself needs."""
 
 ORIGIN, DOWNLOADS = "/srv/store-manager", "/srv/downloads"
 JARS_LOCK = "store_manager/hosting/node/jars.lock"

@@ -25,7 +25,7 @@ from store_manager.errors import StoreError
 from store_manager.hosting.care import phases, restarts, turns
 from store_manager.hosting.high_availability.member_state import Membership
 from store_manager.hosting.high_availability.rosters import Member, Roster
-from store_manager.hosting.network import interfaces, ports, shop_certificates
+from store_manager.hosting.network import interfaces, port_holders, ports, shop_certificates
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import busy_ports, deployments, startup
 from store_manager.hosting.server import main as server
@@ -193,7 +193,7 @@ def test_a_shop_that_sells_shows_its_address_and_its_backup_from_the_home_of_its
     [
         ("inactive", "is stopped", "Start the store with `make restart`"),
         ("failed", "is stopped", "Start the store with `make restart`"),
-        ("activating", "fails at each start", "`make log`"),
+        ("activating", "waits for its next start", "tries again within 15 seconds"),
         ("active", "is starting", "Wait a minute"),
         ("deactivating", "is stopping", "Wait a minute"),
     ],
@@ -217,6 +217,53 @@ def test_a_server_whose_database_takes_no_writes_does_not_sell(shop, writes, sta
     assert_says("status", 3, "its database does not answer", "restarts a database that has died")
     alarms.begin(load(), "TOO_LITTLE_MEMORY", "It needs\n900 MB")
     assert_says("status", 3, "Close the other programs", "(TOO_LITTLE_MEMORY: It needs 900 MB)", "cause is gone")
+
+
+@pytest.mark.parametrize(
+    ("state", "age_s", "is_restarted", "is_stuck"),
+    [
+        ("stopped", 5, True, True),
+        ("sleeping", 900, False, True),
+        ("sleeping", 900, True, False),
+        ("running", 5, False, False),
+    ],
+)
+def test_a_database_that_lives_and_is_not_starting_needs_a_restart_at_once(
+    shop, monkeypatch, state, age_s, is_restarted, is_stuck
+):
+    process = SimpleNamespace(status=lambda: state, create_time=lambda: clocks.system_time().timestamp() - age_s)
+    monkeypatch.setattr(
+        phases.local_nodes, "find_cluster", lambda _: SimpleNamespace(nodes=[1], process=lambda _: process)
+    )
+    if is_restarted:
+        machine_files.NODE_OUTAGE.path.parent.mkdir(exist_ok=True)
+        machine_files.NODE_OUTAGE.path.touch()
+    shop.start()
+    shop.serve("none", 503)
+    output = run("status")[1]
+    assert ("is stuck. Run `make restart`" in output, "Wait a minute" in output) == (is_stuck, not is_stuck)
+
+
+@pytest.mark.parametrize(
+    ("group", "is_main", "step"),
+    [
+        ("system.slice/radio.service", True, "`sudo systemctl disable --now radio.service`"),
+        ("system.slice/ssh.service", False, "`kill {pid}`, or restart the machine"),
+        ("user.slice/user-1000.slice/user@1000.service/app.slice/radio.service", True, "`kill {pid}`"),
+    ],
+)
+def test_only_the_service_that_is_the_program_at_the_port_is_to_be_disabled(shop, monkeypatch, group, is_main, step):
+    monkeypatch.setattr(port_holders, "_read_control_groups", lambda _: f"0::/{group}\n")
+    (shop.top / "unit").write_text(f"MainPID={os.getpid() if is_main else 1}\nActiveState=activating\n")
+    shop.occupy(shop.port)
+    assert_says("status", 3, "fails at each start", step.format(pid=os.getpid()))
+
+
+def test_the_program_of_another_user_at_the_port_can_be_found_and_stopped(shop, monkeypatch):
+    monkeypatch.setattr(port_holders.resources, "find_listener", lambda *_: None)
+    shop.set_unit("activating")
+    shop.occupy(shop.port)
+    assert_says("status", 3, f"`sudo ss -ltnpe sport = {shop.port}`", "disable --now NAME", "restart the machine")
 
 
 def test_a_full_disk_is_found_although_it_took_no_alarm(shop):
@@ -443,14 +490,17 @@ def read_log(capfd, *options):
 
 def test_the_log_has_this_shop_s_units_and_the_chosen_lines(shop, monkeypatch, capfd):
     monkeypatch.setenv("IS_IN_GROUP", "1")
-    units = f"--unit={systemd.NAME} --unit={systemd.INHIBITOR}"
+    units = (
+        f"_SYSTEMD_UNIT={systemd.NAME} _SYSTEMD_UNIT={systemd.INHIBITOR} + _PID=1 UNIT={systemd.NAME} "
+        f"UNIT={systemd.INHIBITOR} PRIORITY=0 PRIORITY=1 PRIORITY=2 PRIORITY=3 PRIORITY=4"
+    )
     assert read_log(capfd)[0].endswith(f"--lines=50 {units}\n")
     unit = shop.top / systemd.NAME
     unit.write_text(unit.read_text().replace("LOG_STYLE", "UNKNOWN"))
     assert_says("log --warnings", 1, "does not mark its warnings")
     unit.write_text(f"{unit.read_text()}Environment=LOG_STYLE=journal\n")
     shown, _ = read_log(capfd, "--lines", "7", "--follow", "--warnings")
-    assert (shown.endswith(f"--lines=7 {units} --priority=warning --follow\n"), shop.as_root) == (True, [])
+    assert (shown.endswith(f"--lines=7 --priority=warning --follow {units}\n"), shop.as_root) == (True, [])
 
 
 @pytest.mark.usefixtures("shop")
@@ -586,3 +636,16 @@ def test_make_runs_a_command_without_installing_also_if_its_script_names_a_forme
     command = ["make", "--silent", "status", "log", "restart", "uninstall", "ARGS=--help"]
     done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, check=True)
     assert done.stdout == b"status --help\nlog --help\nrestart --help\nuninstall --help\n"
+
+
+@pytest.mark.parametrize(("status", "is_quiet"), [(0, True), (1, True), (2, False), (3, True)])
+def test_make_status_reports_no_error_of_its_own_for_a_shop_that_needs_attention(tmp_path, status, is_quiet):
+    shutil.copy(ROOT / "Makefile", tmp_path)
+    programs = tmp_path / ".venv/bin"
+    programs.mkdir(parents=True)
+    for name in ("store-manager", "python"):
+        (programs / name).write_text(f"#!/bin/sh\nexit {status}\n")
+        (programs / name).chmod(0o755)
+    command = ["make", "status"]
+    done = subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, check=False)
+    assert (done.returncode == 0, b"Error" not in done.stderr) == (is_quiet, is_quiet)

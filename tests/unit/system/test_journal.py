@@ -6,6 +6,7 @@ import random
 import re
 import subprocess
 import sys
+import threading
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -14,11 +15,12 @@ import pytest
 import store_manager
 from store_manager import log_outages, log_sentences
 from store_manager.errors import DatabaseUnavailable
-from store_manager.hosting.run import startup
+from store_manager.hosting.run import scheduled_audits, scheduled_backups, startup
 from store_manager.hosting.system import systemd
 from store_manager.services.upkeep import jobs, outage_watch
 from store_manager.settings import Settings
 from store_manager.utils import journald
+from tests.support.hosting import child_tasks
 
 LEVELS = ("debug", "info", "warning", "error", "exception", "critical")
 
@@ -152,7 +154,7 @@ def test_each_outage_is_one_warning_and_its_end_one_line_also_with_several_worke
         look(workers[1:], 4, responds=False)  # they connect later
         look(workers, 4, responds=True)
         assert capfd.readouterr().err.splitlines() == [
-            "<4>The database does not respond, so the tills sell offline. 1 replicas must respond",
+            "<4>The database does not respond, so the tills sell offline. `make status` says what to do.",
             "<6>The database responds again.",
         ]
 
@@ -166,6 +168,24 @@ def test_workers_add_nothing_to_the_warning_of_a_killed_node(look, capfd):
     look(workers, 5, responds=False)
     look(workers, 3, responds=True)
     assert capfd.readouterr().err.splitlines() == ["<4>Cassandra has ended.", "<6>Cassandra answers again."]
+
+
+def test_an_audit_that_meets_an_outage_adds_no_warning(monkeypatch, capfd):
+    monkeypatch.setattr(scheduled_audits, "_audit", child_tasks.miss_database)
+    assert not scheduled_audits._await_audit(Settings(), threading.Event(), [])
+    assert capfd.readouterr().err == "<6>The audit is put off, because the database does not respond.\n"
+
+
+def test_a_scheduled_backup_has_a_line_and_adds_no_warning_to_an_outage(monkeypatch, capfd):
+    monkeypatch.setattr(scheduled_backups, "_share_new_generation", Mock())
+    outcomes = [None, DatabaseUnavailable("No Cassandra node responds"), Mock()]
+    schedule = Mock(settings=Settings(), save_if_due=Mock(side_effect=outcomes))
+    stopping = Mock(is_set=lambda: schedule.save_if_due.call_count == len(outcomes))
+    scheduled_backups._back_up_when_due(Mock(shares_backups=lambda: False), schedule, stopping)
+    assert capfd.readouterr().err.splitlines() == [
+        "<6>The backups wait, because the database does not respond.",
+        "<6>A scheduled backup was made.",
+    ]
 
 
 def test_a_job_that_fails_while_the_database_responds_is_still_a_warning():
