@@ -18,7 +18,7 @@ from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.money import payment_references
 from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.shop import shop
+from store_manager.services.shop import promotions, shop
 from store_manager.services.text import normalization, phones, words
 from store_manager.services.unique_values import creation, lookups, row_changes
 from store_manager.services.unique_values.columns import UniqueColumn
@@ -150,14 +150,15 @@ def _choose_walk(customer_group: str | None) -> Callable[..., listing_rows.Walk]
 
 
 def list_groups() -> list[str]:
-    """Return the groups that have a user, in alphabetical order. Each is spelt as its newest user has it."""
+    """Return the groups that have a user, in alphabetical order, spelt as by a promotion or else the newest user."""
+    spellings = promotions.spell_groups(shop.read())
     newest = member_rows.find_newest()
     found = user_rows.find_many(newest.values())
     names = []
     for group, user_id in sorted(newest.items()):
         is_member = user_id in found and is_shown(found[user_id], group)  # a crash may have left the row behind
         members = [found[user_id]] if is_member else find_page(customer_group=group, cursor=None, limit=1).items
-        names += [member.customer_group for member in members]
+        names += [spellings.get(group, member.customer_group) for member in members]
     return names
 
 

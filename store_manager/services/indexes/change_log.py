@@ -141,7 +141,23 @@ def find_page(
         found.sort(key=attrgetter("position"), reverse=True)
     page = found[:limit]
     last = page[-1].position if len(found) > limit else stopped_at
-    return Page(page, encode_cursor(last) if last else None)
+    return Page(list(_name_groups(page)), encode_cursor(last) if last else None)
+
+
+def _name_groups(changes: list[Change]) -> Iterator[Change]:
+    """Yield these changes. A discount on an order with a group's prices gets the customer's id and the group.
+
+    Both are read from the order, so that the list stores nothing about a customer.
+    """
+    found = order_rows.find_many({change.key for change in changes if change.kind == ORDER and change.discount})
+    for change in changes:
+        order = found.get(change.key) if change.discount else None
+        if order and order.head.customer_group and group_savings.list_promotions(order):
+            customer = order.head.user_id and f"customer: {order.head.user_id}"
+            fields = (change.details, customer, f"customer_group: {order.head.customer_group}")
+            yield change.replace(details="; ".join(filter(None, fields)))
+        else:
+            yield change
 
 
 def _find(

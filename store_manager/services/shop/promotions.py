@@ -162,6 +162,12 @@ def find_of_group(customer_group: str, settings: Shop) -> list[Promotion]:
     ]
 
 
+def spell_groups(settings: Shop) -> dict[str, str]:
+    """Return the customer groups of the running and scheduled promotions, by their normalized form."""
+    standing = (one for one in settings.promotions if status_at(one, clocks.now()) != PromotionStatus.ENDED)
+    return {normalization.normalize_category(name): name for one in standing for name in one.customer_groups or ()}
+
+
 def list_all(settings: Shop) -> list[Listed]:
     """Return the promotions in their order, also those that have ended."""
     return [Listed(one, position) for position, one in enumerate(settings.promotions)]

@@ -121,6 +121,8 @@ class Target:
     name_lost_promotions: Callable[[str | None, str | None], list[str]] = lambda _former, _category: []
     name_group_promotions: Callable[[str], list[str]] = lambda _group: []
     """Returns the names of the running and scheduled promotions for a customer group."""
+    list_groups: Callable[[], list[str]] = list
+    """Returns the customer groups that a customer or a promotion has."""
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
     find_by_supplier_skus: Callable[[set[str]], list[Product]] = lambda _codes: []
     recall_matches: Callable[[str], dict[str, SupplierMatch]] = lambda _supplier: {}

@@ -163,7 +163,7 @@ def test_a_page_costs_a_few_statements_and_no_scan_of_the_cards(office, monkeypa
         return count_request.call_args.kwargs["statements"]
 
     assert cost(f"/users?customer_group={office.word}&limit=50") == 2, "the members, and their rows"
-    assert cost("/users/groups") == 2
+    assert cost("/users/groups") == 3, "the settings, the newest members, and their rows"
     assert cost(f"/users/standings?ids={','.join(ids)}") == 6, "users, accounts, days, twice 12 listings, orders"
     assert cost("/users?sort=highest_debt&limit=5") == 3, "the listing, the accounts, the users"
     assert cost(spending) <= 30, "the sums of a year, and of a quarter-hour that may just have closed"

@@ -96,6 +96,16 @@ def test_tiers_wait_for_the_upgrade_and_a_backup_has_none_of_their_fields_until_
     assert {'"percent"', '"steps"', '"customer_groups"'} & files._to_json(stored).keys() == {'"percent"'}
 
 
+def test_the_log_names_the_customer_and_the_group_and_a_promotion_spells_the_group(api):
+    promote(api)
+    user_id = new_customer("trade")
+    order = api.call("POST", "/orders", items=[new_item("10.37", 1)], user_id=user_id, **ASKED)
+    for query in (f"id={order['order_id']}", "kind=ORDER&limit=1"):
+        [row] = api.call("GET", f"/changes?only=discounts&{query}")["changes"]
+        assert row["details"] == f"customer: {user_id}; customer_group: trade"
+    assert "Trade" in api.call("GET", "/users/groups")["customer_groups"]
+
+
 def test_each_line_gets_its_best_saving_and_the_returns_refund_what_was_paid(api, till, monkeypatch):
     for values in (TRADE, CASE, {"name": "Tea week", "kind": "each", "percent": 30, "categories": ["Tea"]}):
         promote(api, values)

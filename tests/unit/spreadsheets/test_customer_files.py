@@ -76,6 +76,27 @@ def test_a_group_that_does_not_come_in_is_named(header, target, note):
         assert note in sheet.notes()[0]
 
 
+def test_a_group_keeps_the_spelling_of_the_store_or_else_of_its_first_row():
+    store = replace(MANAGER, list_groups=lambda: ["Trade cafés"])
+    with read("Name,Email,Customer group¶Ann,a@example.com,trade CAFES¶Bo,,Club¶Cy,,club", store) as sheet:
+        assert [line.values["customer_group"] for line in sheet.lines] == ["Trade cafés", "Club", "Club"]
+
+
+def test_a_second_row_of_a_customer_is_refused_and_names_the_first():
+    chosen = "11111111-2222-4333-8444-555555555555"
+    rows = "Ann,,¶Bob Roy,,514-555-0202¶bob roy,,(514) 555-0202¶Bob Roy,,514-555-0203¶Cy,c@example.com,¶Cyril,,"
+    with read(f"Name,Email,Phone¶{rows}", matches={6: chosen, 7: chosen}) as sheet:
+        assert [(cell.place, cell.message) for line in sheet.lines if line.refused for cell in line.wrong] == [
+            ("A4", "This is the customer of row 3 again. Keep one of the two rows"),
+            ("A7", "This is the customer of row 6 again. Keep one of the two rows"),
+        ]
+
+
+def test_the_invoices_of_a_customer_add_up_however_the_phone_is_written():
+    rows = "Bob Roy,514-555-0202,10.00,2026-01-15¶Bob Roy,(514) 555-0202,2.50,2026-02-15"
+    assert [one["debt"] for one in values_of(f"Name,Phone,Debt,Due date¶{rows}")] == ["12.50"]
+
+
 def test_the_group_of_a_product_stays_its_category():
     [product] = values_of("SKU,Name,Price,Group,Customer group¶A1,Tea,4.00,Drinks,Trade")
     assert product == {"sku": "A1", "name": "Tea", "price": "4.00", "category": "Drinks"}

@@ -3,12 +3,14 @@
 from collections.abc import Iterator
 from datetime import datetime
 from decimal import Decimal
+from functools import cached_property
 from typing import Any
 
 from store_manager.models.parties import DETAILS
 from store_manager.money import minor_unit
 from store_manager.services.batches.balance_lines import MAX_OPEN_INVOICES
 from store_manager.services.batches.customer_lines import TERMS
+from store_manager.services.customers.users import normalize_name_and_phone
 from store_manager.services.money.opening_balances import MAX_POINTS
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
 from store_manager.services.spreadsheets.layout import balance_columns
@@ -20,7 +22,7 @@ from store_manager.services.spreadsheets.readers.lines import LineReader
 from store_manager.services.spreadsheets.readers.rows import NO_VALUE, Row, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.system.upgrades import TO_1_1, TO_1_2, TO_1_3, TO_1_5
-from store_manager.services.text.normalization import normalize_code
+from store_manager.services.text.normalization import normalize_category, normalize_code
 
 IMPORTED_EXEMPTION = "Imported as exempt"
 """The reason of an exemption for which the file has only a yes."""
@@ -77,6 +79,21 @@ class CustomerReader(LineReader):
         self._read_details(row)
         if not self._lists_invoices:
             self.report_repeat(row, "email")
+            self._report_repeated_customer(row)
+
+    def _report_repeated_customer(self, row: Row) -> None:
+        """Report a row for which the customer of an earlier row was chosen, or that has only its name and phone."""
+        if row.line.refused:
+            return
+        if "user_id" in row.values:
+            first = self.first_row_of(row, "user_id", row.values["user_id"])
+        elif "email" not in row.values and "name" in row.values:
+            name, digits = normalize_name_and_phone(row.values["name"], row.values.get("phone"))
+            first = self.first_row_of(row, "name", f"{digits}:{name}")
+        else:
+            return
+        if first != row.number:
+            row.report("name", Fault("repeated", sentence="same_customer", row=first))
 
     def _complete_name(self, row: Row) -> None:
         """Call a new customer without a name by the company, or else by the e-mail address or the phone."""
@@ -111,7 +128,8 @@ class CustomerReader(LineReader):
             return
         customers: dict[str, tuple[Line, list[dict[str, Any]]]] = {}
         for row in rows:
-            key = row.raw("email") or " ".join(map(row.raw, ("first_name", "name", "company", "phone")))
+            names = " ".join(map(row.raw, ("first_name", "name", "company")))
+            key = row.raw("email") or " ".join(normalize_name_and_phone(names, row.raw("phone")))
             line, invoices = customers.setdefault(normalize_code(key), (row.line, []))
             invoices.append(self._read_invoice(row))
             if line is not row.line:
@@ -191,6 +209,11 @@ class CustomerReader(LineReader):
         elif reason or "exempt_from" in row.filled:
             row.notes.append(Fault("exemption_not_allowed"))
 
+    @cached_property
+    def _group_spellings(self) -> dict[str, str]:
+        """The name of each group by its normalized form: the store's, or else that of the first row with it."""
+        return {normalize_category(name): name for name in self.target.list_groups()}
+
     def _read_group(self, row: Row) -> None:
         """Give the line its group, and note which prices that gets, so that a mistyped name is seen."""
         group = " ".join((row.get("customer_group") or "").split())
@@ -201,6 +224,7 @@ class CustomerReader(LineReader):
         elif not self.target.has_finished(TO_1_5):
             row.notes.append(Fault("group_waits"))
         else:
+            group = self._group_spellings.setdefault(normalize_category(group), group)
             row.put("customer_group", group)
             names = ", ".join(self.target.name_group_promotions(group))
             row.notes.append(Fault("group_prices" if names else "group_without_prices", group=group, names=names))

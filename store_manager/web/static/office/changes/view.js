@@ -190,7 +190,14 @@ function describeObject(change) {
 /** @param {Change} change */
 function describeDetails({ details, discount }) {
   const fields = [...(details?.split("; ") ?? []), ...(discount ? [`discount: ${discount}`] : [])];
-  return fields.length > 0 && h("span", { class: "details" }, fields.map(describeField).join(" · "));
+  const parts = fields.flatMap((field, at) => [at > 0 && " · ", nameCustomer(field) || describeField(field)]);
+  return fields.length > 0 && h("span", { class: "details" }, parts);
+}
+
+/** Return the present name for `customer: ID`. @param {string} field */
+function nameCustomer(field) {
+  const id = field.match(/^customer: ([\da-f-]{36})$/)?.[1];
+  return id && (may("get_user") ? h(CustomerName, { id }) : t("field_customer"));
 }
 
 /** @param {Change} change */

@@ -43,6 +43,7 @@ const REFUSALS = {
   REFERENCE_INVALID: "no_such_product",
   "REFERENCE_INVALID supplier": "no_such_supplier",
   "REFERENCE_INVALID number": "no_such_order",
+  "REQUEST_INVALID line": "repeated_row",
   "REQUEST_INVALID unit_cost purchases": "no_cost",
   "CONFLICT purchases": "other_order",
   "CONFLICT arrivals": "not_ordered",
