@@ -12,6 +12,7 @@ import re
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, BinaryIO
+from uuid import UUID
 
 from store_manager.services.spreadsheets import invoiced_goods
 from store_manager.services.spreadsheets.faults import Fault
@@ -187,7 +188,7 @@ def _read_rows(sheet: Sheet, reader: LineReader) -> Iterator[Row]:
         skip = reader.account_for(row, _read_row(row, sheet, reader))
         _keep_item(row, skip, sheet)
         has_accepted_cost = row.number in only_accepted and "cost" in row.filled
-        has_customer = sheet.kind.name == kinds.CUSTOMERS and row.number in hints.matches
+        has_customer = sheet.kind.name == kinds.CUSTOMERS and _is_id(hints.matches.get(row.number, ""))
         is_left_out = hints.matches.get(row.number) == ""
         if any((row.item.code, row.item.name, has_accepted_cost, has_customer, is_left_out)):
             unused.discard(row.number)
@@ -199,6 +200,14 @@ def _read_rows(sheet: Sheet, reader: LineReader) -> Iterator[Row]:
         yield row
     if unused:
         raise Fault("unused_option", sentence="unused_answer", row=min(unused))
+
+
+def _is_id(text: str) -> bool:
+    try:
+        UUID(text.strip())
+    except ValueError:
+        return False
+    return True
 
 
 def _read_row(row: Row, sheet: Sheet, reader: LineReader) -> Skip | None:

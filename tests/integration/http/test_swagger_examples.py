@@ -5,7 +5,7 @@ from store_manager.services.samples import first_start
 from store_manager.services.upkeep import currency_changes
 
 TAGS = {"products", "stocks", "users", "orders", "sales"}
-NEED_MORE = {"set_photo", "clear_flags"}  # a file, a flagged sale
+NEED_MORE = {"set_photo", "clear_flags", "list_twins"}  # a file, a flagged sale, a name or a phone number
 IN_ORDER = (
     *("place_order", "get_order", "change_order", "change_items", "pay_order", "fulfil_order", "return_items"),
     *("repeat_order", "change_and_refund"),
