@@ -153,7 +153,7 @@ def _name_groups(changes: list[Change]) -> Iterator[Change]:
     for change in changes:
         order = found.get(change.key) if change.discount else None
         if order and order.head.customer_group and group_savings.list_promotions(order):
-            customer = order.head.user_id and f"customer: {order.head.user_id}"
+            customer = f"customer: {order.head.user_id}" if order.head.user_id else None
             fields = (change.details, customer, f"customer_group: {order.head.customer_group}")
             yield change.replace(details="; ".join(filter(None, fields)))
         else:
