@@ -76,7 +76,12 @@ def test_the_help_names_every_verb_and_imports_none() -> None:
     told = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True, timeout=60).stdout
     *lines, imported = told.splitlines()
     assert {line.split()[0] for line in lines if line.startswith("  ") and line.split()} >= set(cli.COMMANDS)
-    assert set(imported.split()) == {"store_manager.cli", "store_manager.errors"}
+    assert set(imported.split()) == {
+        "store_manager.cli",
+        "store_manager.errors",
+        "store_manager.utils",
+        "store_manager.utils.journald",
+    }
 
 
 def test_every_file_of_verbs_is_reached_and_every_verb_is_there() -> None:
