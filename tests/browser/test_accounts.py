@@ -34,6 +34,7 @@ def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
     open_counter(page)
     scan(page, tea["barcode"])
     choose(page, finger, name)
+    page.see("Owes $0.00")  # this line moves the button
     finger.tap("Done")
     finger.tap("Pay")
     finger.reach("On account")

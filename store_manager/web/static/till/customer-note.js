@@ -9,6 +9,9 @@ import { icon, iconButton } from "./icons.js";
 
 const t = texts("customers");
 
+/** Stands for the button while the note loads, so that what is below does not move under the clerk's finger. */
+const KEEPS_ROOM = { class: "quiet", disabled: true, style: { visibility: "hidden" } };
+
 /** Without `offersNew`, a customer who has no note takes no room. @param {{ till: import("./till.js").Till, userId: string, offersNew: boolean }} props */
 export function CustomerNote({ till, userId, offersNew }) {
   const { data, error } = useCustomerNote(till.isOnline ? userId : null);
@@ -35,8 +38,11 @@ export function CustomerNote({ till, userId, offersNew }) {
 
   // Silence would mean that there is no note.
   const isUnknown = Boolean(error) || (!till.isOnline && till.may("get_user_note"));
+  const meanwhile = isUnknown
+    ? h("p", { class: "soft small" }, t("note_unknown"))
+    : mayWrite && h("button", KEEPS_ROOM, t("add_customer_note"));
   return [
-    data ? draw(data) : offersNew && isUnknown && h("p", { class: "soft small" }, t("note_unknown")),
+    data ? draw(data) : offersNew && meanwhile,
     edited && h(NoteDialog, { userId, note: edited, onClose: () => setEdited(null) }),
   ];
 }
