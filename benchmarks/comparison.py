@@ -1,6 +1,6 @@
 """The store beside version 1.4.0, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
 
-    make bench-peers                    all of it, in about a quarter of an hour
+    make bench-peers                    all of it, in about 20 minutes
     make bench-peers ARGS=--short       only tries the steps; the figures mean nothing
     make bench-peers ARGS="--stores-only --rounds 1"    the two versions alone: enough for their memory
 
@@ -9,8 +9,9 @@ started by its own `store-manager run`, with its own node. Both first sell for a
 code. The shops take turns in an order that rotates. Every response is checked, and so is the final stock. At the end,
 each store is started again on its data, while the other one is stopped.
 
-Rates, CPU time and flushes are medians of the rounds; latencies are of all rounds together. Flushes are those of all
-disks, so they need a quiet machine. Vendure builds its search index after the imports, and that time is not counted.
+Rates, CPU time and flushes are medians of the turns; latencies are of all turns together. A single till feels each
+pause of the machine, so it has five turns in a round. Flushes are those of all disks, so they need a quiet machine.
+Vendure builds its search index after the imports, and that time is not counted.
 """
 
 from __future__ import annotations
@@ -100,12 +101,13 @@ class Work:
     tills: int
     seconds: float
     warm_up_s: float
+    turns_per_round: int = 1
 
 
 WORK = (
     Work(READS, read_product, TILLS, 1.5, 2.0),
     Work(SEARCHES, search, TILLS, 1.5, 2.0),
-    Work(ONE_TILL, sell, 1, 2.0, 0.0),
+    Work(ONE_TILL, sell, 1, 2.0, 0.0, turns_per_round=5),
     Work(SALES, sell, TILLS, 4.0, 10.0),
     Work(SALES_IN_STEPS, partial(sell, in_steps=True), TILLS, 4.0, 3.0),
 )
@@ -197,7 +199,7 @@ async def measure(shops: list[Shop], rounds: int, share: float) -> Results:
     skus = list(shops[0].ids)
     for number, ordered in rotate(shops, rounds):
         for work in WORK:
-            for shop in ordered:
+            for shop in ordered * work.turns_per_round:
                 if work.title == SALES_IN_STEPS and not isinstance(shop, Store):
                     continue
                 seconds = (work.seconds if number else work.warm_up_s) * share

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 Results = dict[tuple[str, str], list[Turn]]
-"""The turns of each kind of work and shop, one for each round."""
+"""The turns of each kind of work and shop, in their order."""
 
 TILLS = 16
 SALES, SALES_IN_STEPS = f"sales of 3 lines, {TILLS} tills", "the same by three calls"
@@ -52,7 +52,7 @@ def describe(
 
 
 def describe_rates(results: Results, names: Sequence[str]) -> str:
-    """Return the rates, and the gain of the first shop over the second, which is compared within each round."""
+    """Return the rates, and the gain of the first shop over the second, which is compared turn by turn."""
     rows = []
     for work in TITLES:
         rounds = zip(results[work, names[0]], results[work, names[1]], strict=True)

@@ -9,8 +9,6 @@ import re
 import shutil
 import subprocess
 import sys
-import time
-from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing
 from dataclasses import replace
 
@@ -26,8 +24,7 @@ from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(2400)]
 
-LAST_RELEASE = "a6b444c3"
-UNIT_RESTART_S = 15
+LAST_RELEASE = "6ec018a6"
 KEYSPACE = Settings().cassandra_keyspace
 GATE = "import store_manager.services.system.upgrades as gates; print('open' if gates.read() else 'closed', end='!')"
 
@@ -54,15 +51,7 @@ class Clone(Computer):
         return [str(self.folder / ".venv/bin/store-manager"), *map(str, arguments)]
 
     def upgrade(self, status=0):
-        """The switch can end a store of 1.3.0 that still imports modules. Start that one again, as its unit does."""
-        is_old = '"1.3.0"' in (self.folder / "store_manager/__init__.py").read_text()
-        with ThreadPoolExecutor() as pool:
-            typed = pool.submit(type_in, self.folder, "make upgrade", self.environment, status)
-            while wait([typed], timeout=1).not_done:
-                if is_old and self.process.poll() is not None:
-                    time.sleep(UNIT_RESTART_S)
-                    self.start()
-            return typed.result()
+        return type_in(self.folder, "make upgrade", self.environment, status)
 
     def read_gate(self):
         return type_in(self.folder, f'echo "{GATE}" | .venv/bin/store-manager shell', self.environment)
@@ -162,7 +151,7 @@ def test_the_last_release_takes_that_version_back_too(shop):
     with shop.without_failure():
         assert "has its former version again" in second.upgrade(status=2)
         shop.await_protection(*shop.computers)
-    assert shop.get(second, "/health")["version"] == "1.3.0"
+    assert shop.get(second, "/health")["version"] == "1.4.0"
 
 
 def test_no_machine_is_upgraded_while_another_is_down(shop):

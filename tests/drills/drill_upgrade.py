@@ -168,8 +168,9 @@ def shop(tmp_path_factory):
         yield shop
 
 
-def test_version_1_3_0_upgrades_itself_although_its_audit_has_a_finding(tmp_path):
-    with set_up_by("a6b444c3", tmp_path) as shop:
+@pytest.mark.parametrize("release", ["a6b444c3", "6ec018a6"])
+def test_a_release_upgrades_itself_although_its_audit_has_a_finding(release, tmp_path):
+    with set_up_by(release, tmp_path) as shop:
         mug = shop.call("/products", {"sku": "MUG", "name": "Mug", "price": "9.00"})["product_id"]
         shop.call("/stocks", {"product_id": mug, "quantity": 5})
         # The store's own audit can't repair this, so it lasts until the upgrade's check.
