@@ -52,7 +52,11 @@ class Address(StoreResource):
         reads=READS_OTHER,
     )
     def get(self, order_id: UUID) -> Response:
-        """Read the delivery address of an order."""
+        """Read the delivery address of an order.
+
+        An order that came back from a till after a restore may have lost its address. It then gets 404, although
+        `has_address` is true.
+        """
         return answer(ADDRESS, addresses.get(order_id))
 
     @endpoint(

@@ -2,6 +2,8 @@
 
 Invariant: whatever would have refused the sale online becomes a flag, and the write that decides the sale stores its
 flags. So a price that the seller chose is never booked without one.
+
+A sale price or a promotion that has ended since the sale gets a flag too, unless the sender may change prices.
 """
 
 from __future__ import annotations

@@ -3,6 +3,36 @@
 It reads the intents that each call writes before it changes anything, starting at a checkpoint. All its work is
 idempotent, so several processes may recover at the same time. It can't conflict with a worker that was frozen and wakes
 up later: each of that worker's writes is conditioned on a version, and none is sent after its request's deadline.
+
+A request then has all of its effects or none. These half states are the only exceptions, each with what ends it.
+
+The same request ends these, with the same `Idempotency-Key` if it had one:
+
+- An exchange has made only its return, whose value is store credit.
+- A batch or its undo has done only some of its work.
+- The record of a batch says `unknown` for lines that are done.
+- The records of the tills are uploaded or applied in part. Meanwhile an audit can find an order without its effects.
+- A recovery code has set the PIN, but has not signed the owner in. The code works for 15 more minutes.
+- A quote is withdrawn, and the one that replaces it is missing.
+- A product has forgotten a former SKU that another product still has. Scans are right meanwhile.
+- A new account is only an empty card.
+- A match has only created its supplier.
+
+Something else ends these:
+
+- A new product, customer, barcode or e-mail address is an invisible draft. The next request for that value ends it,
+  and so does an audit.
+- A closed shift is not in the journal yet. The next request for the till puts it there.
+- A device is listed that no browser uses. An owner revokes it.
+- An approval is stored that nobody was given. It expires.
+
+These stay, and need nobody:
+
+- A product that a repeated import has finished is also listed as changed. That is, if a second call completes a new
+  product, `GET /changes` shows a change beside its creation. The tills learn of the product that way.
+- A repeated undo reports `unchanged` for products that the first call took back. The undo is complete.
+- A drawer has opened unlisted. Only the server's log has that opening.
+- The drawer of a late sale stays listed as opened. The sale is listed beside it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What a fault may leave although recovery has run. docs/reference/invariants.md has the same list."""
+"""What a fault may leave although recovery has run. `store_manager.services.recovery.recovery` has the same list."""
 
 import re
 from typing import NamedTuple
@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 class HalfState(NamedTuple):
     text: str
-    """As in the manual."""
+    """As in that list."""
     cases: str
     differences: str = r"(?!audit)"
     """Patterns for the start of a case's name, and of the differences that it may show."""

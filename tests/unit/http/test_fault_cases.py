@@ -1,7 +1,8 @@
 """The fault sweep covers the whole API."""
 
-from pathlib import Path
+import re
 
+from store_manager.services.recovery import recovery
 from tests.support.faults.cases import CASES, OPERATIONS, STORES_NOTHING
 from tests.support.faults.half_states import HALF_STATES
 
@@ -12,7 +13,6 @@ def test_each_operation_that_may_write_has_a_case_or_a_reason():
     assert sorted([*covered, *STORES_NOTHING]) == sorted(OPERATIONS), "see tests/support/faults/cases.py"
 
 
-def test_the_manual_lists_the_half_states_that_the_sweep_allows():
-    manual = (Path(__file__).parents[3] / "docs/reference/invariants.md").read_text()
-    rows = manual.partition("| Half state |")[2].partition("\n\n")[0].splitlines()[2:]
-    assert {row.split("|")[1].strip() for row in rows} == {one.text for one in HALF_STATES}
+def test_the_recovery_lists_the_half_states_that_the_sweep_allows():
+    first_sentences = re.findall(r"^- ([^.]+)\.", recovery.__doc__, re.MULTILINE)
+    assert sorted(first_sentences) == sorted(one.text for one in HALF_STATES)
