@@ -95,7 +95,10 @@ def _list_order_ids(days: DayRange) -> set[UUID]:
 
 
 def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
-    """Yield the earlier orders that still wait for their goods, then those whose units were reserved at the end."""
+    """Yield the earlier orders that still wait for their goods, then those whose units were reserved at the end.
+
+    An earlier order without tracked goods reserves nothing. So it is found only if it is still open today.
+    """
     (start, end), after = days.bounds, None
 
     def list_ended(stock: Stock, _: object) -> list[UUID]:

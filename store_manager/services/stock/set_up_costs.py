@@ -5,6 +5,8 @@ count. A replay then gives the sale 4.00, and leaves nothing to revalue. Deliver
 
 The owner may name the last day of set-up afterwards. The reports then find the same correction by `find_unbooked`.
 If the day is moved back or cleared, they take back what `find_booked` shows. Margins stay as booked.
+
+The revaluation also values bought goods that are on hand. That difference is initial stock too, and not in the result.
 """
 
 from __future__ import annotations
