@@ -85,6 +85,11 @@ IN_EXPORTED_FILES = {"booked late, on {day}"}
     ("folder", "words"), [(".", REPLACED_WORDS), ("areas", REPLACED_ON_PAGES)], ids=["all", "pages"]
 )
 def test_no_text_has_a_word_that_the_glossary_replaces(language, folder, words):
+    """The pages give each thing the one name that the glossary has for it.
+
+    So they never say book, retire, article (in English), buyer, pay back or the store, nor UGS, exemption (in French),
+    balayer or emplacement. Most names follow the help pages of Lightspeed, Sage and Caisse Enregistreuse.
+    """
     replaced = re.compile(rf"\b({words[language]})\b", re.IGNORECASE)
     files = (TEXTS / folder).rglob(f"*.{language}.json")
     texts = {text for file in files for text in json.loads(file.read_text("utf-8")).values()}
