@@ -1,4 +1,7 @@
-"""The owner of everything that this process remembers of a store. One process may open several stores in turn."""
+"""The owner of everything that this process remembers of a store. One process may open several stores in turn.
+
+Source code keeps what it remembers in a `StoreCache`, so that the tests can empty it for each new store.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,10 @@
 """Which nodes have missed writes. Every machine keeps these records, and merges them with the others' (ADR 052).
 
 Invariant: a node has every deletion that was acknowledged before its `since_s`, or all of them if it is not behind.
+
+Without a quorum nothing is recorded, so a closed shop puts no machine behind. An absence of under about 15 s is not
+recorded either, nor a write that an overloaded node drops. Hints and the scheduled repair deliver those writes. If all
+machines are off for ten days before that, a row that was deleted just then may return.
 """
 
 from __future__ import annotations

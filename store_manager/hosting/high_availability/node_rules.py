@@ -1,4 +1,7 @@
-"""The part of a round that decides when a machine's node starts, when its server may use it, and when it must stop."""
+"""The part of a round that decides when a machine's node starts, when its server may use it, and when it must stop.
+
+A machine that wakes from sleep stops its node only in its next round, so that node may run for up to a second.
+"""
 
 from __future__ import annotations
 

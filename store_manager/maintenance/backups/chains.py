@@ -1,4 +1,8 @@
-"""Decides whether the next backup in a storage may be an increment, and records what that one needs (ADR 021)."""
+"""Decides whether the next backup in a storage may be an increment, and records what that one needs (ADR 021).
+
+Some operations write no intents, so the backup after them is a full one: a migration, a restore, the tills' records,
+and `audit --repair`.
+"""
 
 from __future__ import annotations
 

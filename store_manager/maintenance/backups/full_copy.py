@@ -6,6 +6,8 @@ The copy keeps two invariants:
 1. Each order is read after the dependents that name it. So a dependent can only be behind.
 2. Each dependent can be rolled forward: the stock has the units, the card has the money, and the shift exists.
    A dependent that falls short is read again, and then so are the orders that it names.
+
+Its memory grows with the products, customers, shifts and recent orders, and not with older orders.
 """
 
 from __future__ import annotations

@@ -1,6 +1,14 @@
 """The generations of a shop: each `setup --restore` and each `machines resume` begins one (ADR 054).
 
 Those commands may have no database, so they `begin` it in a note. The store `record`s it before its next backup.
+
+`restore` and `run --restore` continue the generation of their backup. A generation's *fork* is its parent's last backup
+at the time of the restore, even if the owner has restored an earlier one. The parent's later backups are *beside* the
+new generation, and so are those of generations that are not its ancestors.
+
+The id is part of each dated backup's name. A mark in the storage, `KEYSPACE.generation-ID`, lists the forks, so
+choosing a backup needs no secret key. The first generation has no id and no mark. A store deletes only its own backups,
+and its ancestors' up to their forks.
 """
 
 from __future__ import annotations

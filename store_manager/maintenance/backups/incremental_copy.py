@@ -2,6 +2,9 @@
 
 A partition that no source names has not changed, so its earlier copy counts as read now. A partition that can lose
 rows replaces its earlier copy. The rows of the other tables are only added.
+
+If a stock count was interrupted and repeated more than a day later, its line in the activity log reaches only the next
+full backup.
 """
 
 from __future__ import annotations

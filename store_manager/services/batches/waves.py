@@ -8,6 +8,10 @@
 Invariant: no prepared write is sent before all of step 1 is stored, and no plan is deleted before all of step 3 is. So
 a crash leaves what it leaves of single calls. Step 1 decides nothing: a line that it could not prepare, or whose
 condition fails, reads again and goes on alone.
+
+Adjustments, new barcodes, restored products, retried lines and undos always go alone. A count's condition covers only
+its stock. If a colleague archives the product or changes its cost during the batch, the count is recorded as if it had
+come first.
 """
 
 from __future__ import annotations

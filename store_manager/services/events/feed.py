@@ -2,6 +2,8 @@
 
 Invariant: every committed change is followed by an event that names its resource, and a read after the event shows the
 change. Each change writes an intent first, and the `watermark` passes an intent only when its call can change no more.
+
+One exception remains: a first count that a frozen node applies more than ten minutes late has no event.
 """
 
 from __future__ import annotations

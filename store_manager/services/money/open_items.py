@@ -2,6 +2,9 @@
 
 Invariant: the open parts add up to the debt, unless the customer is in credit. A `history` has the operations of one
 account that count, in any order.
+
+An offline sale counts from its `sold_at`, and a corrected method from its sale. An imported debt is late from its due
+date, but counts from its import, as in the journal.
 """
 
 from __future__ import annotations

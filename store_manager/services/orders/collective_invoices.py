@@ -2,6 +2,9 @@
 
 It adds up what the invoices of its sales would say, so no tax is computed again. It has whole sales: each refund has a
 credit note of its own. `store_manager.services.orders.invoices` numbers it, and cancels it.
+
+Each line names its sale, because the table is too wide for a further column. If interrupted requests have pinned two
+sales to different series, these sales need two invoices.
 """
 
 from __future__ import annotations

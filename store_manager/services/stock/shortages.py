@@ -1,4 +1,9 @@
-"""Reads from a stock's movements how they have changed its shortage (ADR 053). Pure functions."""
+"""Reads from a stock's movements how they have changed its shortage (ADR 053). Pure functions.
+
+Units that are sold ahead come in by a movement `FOUND` just before they leave, so that the sale has a cost. The batch
+that brings or frees units takes them off again: by `ALREADY_SOLD` after a delivery, and otherwise by `SETTLED`. An undo
+brings back the shortage that its delivery or count had settled.
+"""
 
 from __future__ import annotations
 

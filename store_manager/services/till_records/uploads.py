@@ -1,4 +1,7 @@
-"""After a restore, the tills upload their records. An upload books nothing; it only keeps receipt numbers free."""
+"""After a restore, the tills upload their records. An upload books nothing; it only keeps receipt numbers free.
+
+Only the device that sent a till's latest receipts can report that till as complete.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Runs the drills that are due, or lists them: `make drill` and `make drills-due`."""
+"""Runs the drills that are due, or lists them: `make drill` and `make drills-due`.
+
+`AGAIN=1` repeats those that have passed, and so does any `ARGS`.
+"""
 
 import argparse
 import shlex

@@ -1,6 +1,10 @@
 """Cases which show that each request field has an effect. `tests/integration/http/test_field_effects.py` runs them.
 
 Each module of this package has the cases of one area. A case prepares a `Shop` and returns a `Call`, or a list of them.
+
+`vary` names a field of the body, a nested one such as `items.quantity`, or a query parameter such as `?limit`. The
+`Shop` has stock at two locations, and a till at `north`. Its orders have a second line, unless the case names the
+`items`.
 """
 
 from collections import defaultdict

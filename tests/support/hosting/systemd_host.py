@@ -2,6 +2,9 @@
 
 There is one such host on a machine. It keeps its disk until the next `new`.
 `python -m tests.support.hosting.systemd_host --help` shows how to use it by hand.
+
+It needs Debian's `debootstrap` and `systemd-container`. The host and its downloads are in
+`/var/cache/store-manager-test-host`, which you can delete while the host is off.
 """
 
 import fcntl

@@ -1,4 +1,7 @@
-"""A pytest plugin that says why tests were skipped, and can fail the run if a skip was unexpected."""
+"""A pytest plugin that says why tests were skipped, and can fail the run if a skip was unexpected.
+
+A test of `make test` that needs Linux, or an address beside 127.0.0.1, takes one of the marks here.
+"""
 
 import socket
 import sys

@@ -2,6 +2,9 @@
 
 A test without a database is quick, unless it has the mark `slow`. Any other test is slow, unless it has the mark
 `quick`. The mark of a test counts before that of its file.
+
+A slow test that only varies another one has the mark `repeats`. `.ci/run` and `make check` run a quarter of those,
+which the seed chooses.
 """
 
 import random

@@ -1,6 +1,8 @@
 """The time of tests: `today` is the date, `travel` moves the store's clock, and no test runs into midnight.
 
 A test without a database starts at noon. Any other test has the machine's time, because Cassandra has it too.
+
+`--start-at=23:45` chooses another hour than noon, and `make drill DRILLS=seeds` tries several.
 """
 
 import time

@@ -1,7 +1,18 @@
 """A simulated machine, which carries the commands of the real rounds out on a model of a Cassandra node.
 
 The model has a ring, a factor, quorums, repairs, and deletions that are forgotten. It has no hints, no Paxos, no
-timeouts and no changing addresses. ADR 052 says which of its assumptions real nodes have confirmed.
+timeouts and no changing addresses.
+
+Real nodes have confirmed these assumptions, in the drill `replacement_faults`:
+
+- Two nodes repair each other, whether the third runs or not.
+- A row returns if a node has missed a deletion that is forgotten.
+- A repair shows its progress, can be ended, and does not hinder the next one. That repair did not hang.
+- A node replaces one at its own address, also after all were off.
+
+The drill `three_machines` has confirmed that nodes hear each other while the statuses are silent, and stop hearing one
+that is cut off. Not tried on real nodes: that a lost message makes a repair hang, and that a node is not heard behind a
+blocked port, or only through the third.
 """
 
 import math

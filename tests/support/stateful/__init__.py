@@ -6,6 +6,17 @@ judges what that has cost. `books` requires that the reports on stock value agre
 and compares the accountant's page with what `accountant` predicts.
 `order_wishes` plays the cells of `order_table`, and `order_stories` takes random ones. `order_shop` judges by
 `order_model`.
+
+To add an endpoint:
+
+- If it changes stock or money, add an action to `machine`, and its effect to `model` or `goods`.
+- If it moves units, add an action to `shelves` too, and let that `tell` the accountant.
+- If it changes an order, see `order_table`. A refusal must name the call that works instead, and the pages need its
+  text in the area `refusals`.
+- If the role `clerk` may call it, a test fails until a scheme of `clerk` uses it, or `MOVES_NOTHING` lists it.
+
+`make drill DRILLS=stateful` runs longer, and `ARGS="-k shelves"` or `"-k orders"` chooses a part. Races and faults
+belong to `make chaos`.
 """
 
 import pytest
