@@ -207,7 +207,9 @@ def run_sync(
     must respond, except those named by --without.
 
     A new column that sorts to place 33 or later can damage a cluster of several nodes while the store is in use. Unless
-    every node has Cassandra 4.1.12, 5.0.9 or later, stop all servers first, and pass --servers-stopped.
+    every node has Cassandra 4.1.12, 5.0.9 or later, stop all servers first, and pass --servers-stopped. If you also
+    skip a node, keep the servers stopped until that node has the new schema, or is gone for good. The plan can't see
+    such a column inside a migration, so the sync stops only when it reaches that statement.
 
     \b
     Exit status:
@@ -274,7 +276,10 @@ def unlock(*, yes: bool) -> None:
 @click.option("--from", "source", metavar="COLUMN", help="With --fill: copy the values of this column instead.")
 @migrations_option
 def write_migration(title: str, fill: str | None, source: str | None, directory: Path | None) -> None:
-    """Write the skeleton of a migration, for a change that the Models can't make, and print its path."""
+    """Write the skeleton of a migration, for a change that the Models can't make, and print its path.
+
+    The back-fill of --fill leaves out erased customers, and rows that expire.
+    """
     if source and not fill:
         raise click.UsageError("--from needs --fill.")
     body = "" if fill is None else fills.make_frame(fill, source)
