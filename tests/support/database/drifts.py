@@ -1,12 +1,11 @@
 """Every kind of drift: how a cluster comes to it, what `plan` says of it, and what plain `sync_table` does.
 
 `tests/integration/schema/test_drift.py` makes each of them on a real Cassandra and holds all this against what happens
-there; `python -m tests.support.database.drifts` prints the table as `docs/reference/schema-drift.md`.
+there.
 """
 
 from __future__ import annotations
 
-import sys
 from dataclasses import dataclass
 from typing import Any
 
@@ -666,84 +665,3 @@ KEYSPACE_DRIFTS: tuple[KeyspaceDrift, ...] = (
         datacenter="dc9",
     ),
 )
-
-
-def describe_as_markdown() -> str:
-    """Return the page of all drifts, as it stands in `docs/reference/schema-drift.md`."""
-    found: dict[str, list[str]] = {title: [] for title, _ in _ROWS}
-    for drift in (*DRIFTS, *KEYSPACE_DRIFTS):
-        if drift.title.startswith("The same"):  # a variant, which tells a reader nothing new
-            continue
-        blocked = [planned for planned in drift.planned if planned.safety in {MIGRATION, REFUSED}]
-        for planned in blocked or drift.planned:
-            found[_DESTROYS if planned.destroys else str(planned.safety)].append(drift.title)
-        if not drift.planned:
-            found[_NOTED].append(drift.title)
-    for title, differences in _NOT_MADE.items():
-        found[title] += differences
-    rows = [f"| {title} | {text} | {', '.join(dict.fromkeys(found[title]))} |\n" for title, text in _ROWS]
-    return "".join([_INTRODUCTION, *rows, _COPIES])
-
-
-_DESTROYS, _NOTED = "destroys something", "noted"
-
-_INTRODUCTION = """\
-# Schema differences
-
-This page lists what `store-manager schema sync` does about each difference between a keyspace and the Models.
-`store-manager schema plan` prints the exact CQL for your keyspace. `python -m tests.support.database.drifts`
-generates this page from tested cases.
-
-| The plan says | A sync | Differences |
-|---|---|---|
-"""
-
-_ROWS = (
-    (str(Safety.SAFE), "runs it at once"),
-    (str(Safety.SLOW), "runs it; the nodes process their rows in the background"),
-    (
-        str(Safety.STOPPED),
-        "runs nothing at all without [`--servers-stopped`](../how-to/deploy-a-schema-change.md#late-columns)",
-    ),
-    (_DESTROYS, "leaves it until you allow it: `--allow column:products.colour`"),
-    (
-        str(Safety.MIGRATION),
-        (
-            "runs nothing at all: [move the rows](../how-to/deploy-a-schema-change.md#rows-that-have-to-move), or "
-            "revert the change"
-        ),
-    ),
-    (str(Safety.REFUSED), "runs nothing at all: change the Model or setting that Cassandra rejects"),
-    (_NOTED, "does nothing"),
-)
-
-_NOT_MADE = {
-    _DESTROYS: [
-        "a materialized view",
-        "SimpleStrategy where rows would get other replicas",
-        "a keyspace outside the data centre of the settings",
-    ],
-    str(Safety.SAFE): ["a missing user type or field"],
-    str(Safety.STOPPED): ["a missing column that sorts to place 33 or later, on several nodes that may lack a fix"],
-    str(Safety.MIGRATION): ["another type of a field"],
-    str(Safety.REFUSED): ["Models or user types that contradict each other"],
-    _NOTED: [
-        "replicas in another or an empty data centre",
-        "a trigger",
-        "a function",
-        "an aggregate",
-        "a field that is gone",
-    ],
-}
-"""What the test's Cassandra can't have: it is one node in one data centre, without views. Other tests hold these."""
-
-_COPIES = """
-## From one replica to three
-
-The plan adds one replica at a time. Allow each step, and repair every node before the next one: the new replica is
-empty until then, so reads would miss rows.
-"""
-
-
-if __name__ == "__main__":
-    sys.stdout.write(describe_as_markdown())

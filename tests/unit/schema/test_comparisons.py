@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 from uuid import uuid4
@@ -12,6 +11,7 @@ import pytest
 from cassandra.cqlengine import columns
 from cassandra.metadata import ColumnMetadata, IndexMetadata, NetworkTopologyStrategy, TableMetadataV3
 
+from store_manager.cli.schema import show_plan
 from store_manager.models.base import StoreModel
 from store_manager.schema.agreements import ClusterState, ExistingKeyspace, ExistingTable
 from store_manager.schema.comparisons import compare
@@ -20,7 +20,7 @@ from store_manager.schema.steps import Plan, Safety, Step
 from store_manager.schema.table_options import DEFAULTS
 from store_manager.schema.tables import Column, declared_tables, table_id
 from store_manager.settings import Settings
-from tests.support.database.drifts import DRIFTS, KEYSPACE_DRIFTS, describe_as_markdown
+from tests.support.database.drifts import DRIFTS, KEYSPACE_DRIFTS
 
 SETTINGS = Settings(cassandra_keyspace="store", cassandra_replication_factor=3)
 
@@ -123,9 +123,13 @@ def test_a_destructive_step_runs_only_if_it_is_named_and_a_blocked_one_never() -
     assert not planned.is_in_line
 
 
-def test_the_page_of_all_drifts_is_made_from_the_cases_that_are_tested() -> None:
-    page = Path(__file__).parents[3] / "docs" / "reference" / "schema-drift.md"
-    assert page.read_text(encoding="utf-8") == describe_as_markdown()
+def test_the_help_of_the_plan_explains_every_kind_of_step() -> None:
+    lines = [line.strip() for line in str(show_plan.help).splitlines()]
+    for kind in (*Safety, "destroys something"):
+        assert any(line.startswith(f"{kind} ") for line in lines), kind
+
+
+def test_at_least_forty_drifts_are_tested() -> None:
     assert len(DRIFTS) + len(KEYSPACE_DRIFTS) >= 40
 
 
