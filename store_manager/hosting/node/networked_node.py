@@ -1,4 +1,8 @@
-"""The node of a machine that shares its shop with others. It listens on the network, and demands certificates."""
+"""The node of a machine that shares its shop with others. It listens on the network, and demands certificates.
+
+Of the `cluster` commands that need Java, only `repair` reaches all three machines. `cluster status` shows the first
+machine as the owner of the whole ring, although each machine has every row.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Encrypts backups in the format of `age`. The machine needs only public keys: a secret key is for a restore."""
+"""Encrypts backups in the format of `age`. The machine needs only public keys: a secret key is for a restore.
+
+So the program `age --decrypt` opens a backup too. Encrypting needs room for two copies of the backup in /var/tmp, or
+in TMPDIR.
+"""
 
 from __future__ import annotations
 
