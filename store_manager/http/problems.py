@@ -77,13 +77,13 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         "Use the address with `https://`. Operators name the proxy in `HTTP_TRUSTED_PROXIES`.",
     ),
     "NOT_FOUND": ProblemType(404, "Not found", "Check the id in the path."),
-    "PRODUCT_NOT_FOUND": ProblemType(404, "Product not found", "Check the id. Retired products are not found."),
+    "PRODUCT_NOT_FOUND": ProblemType(404, "Product not found", "Check the id. Archived products are not found."),
     "STOCK_NOT_FOUND": ProblemType(
         404, "The stock of this product was never counted", "Set the first count with `PUT /stocks/{product_id}`."
     ),
     "ORDER_NOT_FOUND": ProblemType(404, "Order not found", "Check the id."),
-    "USER_NOT_FOUND": ProblemType(404, "User not found", "Check the id. Deleted users are not found."),
-    "SUPPLIER_NOT_FOUND": ProblemType(404, "Supplier not found", "Check the id. Retired suppliers can only be read."),
+    "USER_NOT_FOUND": ProblemType(404, "User not found", "Check the id. Erased customers are not found."),
+    "SUPPLIER_NOT_FOUND": ProblemType(404, "Supplier not found", "Check the id. Archived suppliers can only be read."),
     "TRANSFER_NOT_FOUND": ProblemType(404, "Transfer not found", "Check the id."),
     "PURCHASE_ORDER_NOT_FOUND": ProblemType(404, "Purchase order not found", "Check the id."),
     "MAIL_NOT_FOUND": ProblemType(404, "Mail not found", "Check the id. Mail is kept for seven days."),
@@ -99,13 +99,13 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "BODY_INCOMPLETE": ProblemType(408, "The body did not arrive in time", "Send it again."),
     "CONFLICT": ProblemType(409, "The request conflicts with the present state", "Read the resource, then try again."),
     "SKU_TAKEN": ProblemType(
-        409, "Another product has this SKU", "Choose another, or retire the product in `product_id`."
+        409, "Another product has this SKU", "Choose another, or archive the product in `product_id`."
     ),
     "BARCODE_TAKEN": ProblemType(
         409, "Another product has this barcode", "Correct it here, or at the product in `product_id`."
     ),
     "EMAIL_TAKEN": ProblemType(
-        409, "Another user has this e-mail address", "Choose another. `user_id` names that user."
+        409, "Another user has this e-mail address", "Choose another. `user_id` names that customer."
     ),
     "SUPPLIER_EXISTS": ProblemType(409, "A supplier has this name", "Use or change the supplier in `supplier_id`."),
     "STOCK_SHORT": ProblemType(
@@ -158,7 +158,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     ),
     "PRINTER_NOT_SET_UP": ProblemType(409, "The till has no printer", "Name it in `PRINTERS`, and restart the store."),
     "INVOICE_DETAILS_MISSING": ProblemType(
-        422, "The invoice lacks details", "Add what `errors` names to the shop's settings, or to the buyer."
+        422, "The invoice lacks details", "Add what `errors` names to the shop's settings, or to the customer."
     ),
     "INVOICE_EXISTS": ProblemType(
         409, "The invoice was already issued", "Use it as it is, or cancel it and issue it again."
@@ -190,7 +190,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "REFERENCE_INVALID": ProblemType(
         422,
         "The request names something that does not exist",
-        "`errors` names each missing product or user.",
+        "`errors` names each missing product or customer.",
     ),
     "SPREADSHEET_UNREADABLE": ProblemType(422, "The file can't be read as a table", "`detail` says what to do."),
     "IDEMPOTENCY_KEY_REUSED": ProblemType(

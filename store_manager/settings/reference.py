@@ -12,7 +12,7 @@ _INTRODUCTION = """\
 # Settings
 
 Set them in the environment, or in the file `.env` of the working directory; the environment wins.
-[Deploy](../how-to/service.md) shows those that a server needs. `store-manager settings`
+[The service](../how-to/service.md) shows those that a server needs. `store-manager settings`
 prints the effective values.
 
 An empty value is the default. Commas separate the items of a list. Certificates and keys are PEM files.
@@ -27,6 +27,7 @@ _GROUPS = {
     "BACKUP_TO": "Backups and the disk\n\n[Back up and restore](../how-to/restore.md) has the steps.",
     "HTTP_HOST": "The API",
     "SCHEMA_BEHIND": "The schema",
+    "STORE_ADDRESS": "What `store-manager setup` writes",
     "STORE_CURRENCY": "The shop",
     "SMTP_HOST": "E-mail\n\n[Send e-mail](../how-to/mail.md) has the steps.",
     "LOG_LEVEL": (
