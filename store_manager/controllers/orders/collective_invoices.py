@@ -125,7 +125,8 @@ class UninvoicedSales(StoreResource):
     def get(self, user_id: UUID, query: dict[str, Any]) -> Response:
         """List a customer's sales on account that have no invoice, newest first.
 
-        It leaves out those that were cancelled or refunded whole.
+        It leaves out those that were cancelled or refunded whole. With `month`, it also leaves out a sale whose last
+        charge, a deposit, came over a year before that month.
         """
         month = invoices.read_month(query)
         _require_customer(user_id)

@@ -1,4 +1,4 @@
-"""The dated files that this store began to put into a storage, and never recorded as a backup (ADR 021).
+"""The dated files that this store began to put into a storage, and never recorded as a backup.
 
 A failed read-back or a killed process leaves such a file. It is no other store's backup, and it does not count as one
 of this store. Its name is noted in the database before the file exists, so every machine of the shop knows it.
