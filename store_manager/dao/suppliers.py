@@ -43,11 +43,12 @@ def list_matches(supplier_id: UUID) -> list[SupplierMatch]:
 
 
 def save_match(match: SupplierMatch) -> None:
-    """Store a match, replacing the one with its code.
+    """Store a match, replacing the one with its code. Its nulls are written too, so that no former answer stays.
 
     Consistency: the write level. Idempotent. Partition: (supplier_id).
     """
-    _SAVE_MATCH.run(match)
+    nulls = {name: None for name in _SAVE_MATCH.names if getattr(match, name) is None}
+    _SAVE_MATCH.run(match, **nulls)
 
 
 def delete_match(supplier_id: UUID, identity: str) -> None:
