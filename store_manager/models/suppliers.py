@@ -106,7 +106,9 @@ class SupplierMatch(StoreModel):
     )
     product_id = writable(columns.UUID(), "The shop's product; null leaves the item out")
     accepted_cost = writable(
-        UnitCost(), "An unusual unit cost that is right. Another one is asked about", example="12.4875"
+        UnitCost(),
+        "An unusual unit cost that is right. A cost above its half and below its double is not asked about",
+        example="12.4875",
     )
     case_size = writable(
         columns.Integer(), "The product's units in each `unit`", example=6, minimum=1, maximum=MAX_CASE_SIZE

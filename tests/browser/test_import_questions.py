@@ -48,6 +48,56 @@ def test_cases_kilograms_and_a_new_cost_are_answered_once_for_each_supplier(page
     page.see("accepted cost $7.00")
 
 
+def test_only_an_import_teaches_an_accepted_cost(page, site, tmp_path):
+    berries = site.product(quantity=1, name="Strawberries", price="3.49", cost="1.21")
+    file, acme = tmp_path / "note.csv", unique_word()
+
+    def receive(cost):
+        file.write_text(f"Vendor,SKU,Name,Delivered,Unit cost\n{acme},{berries['sku']},Strawberries,7,{cost}\n")
+        page.open("/office#/import")
+        send(page, file)
+
+    def accepted_costs():
+        return [one["accepted_cost"] for one in site.get(f"/supplier-matches?supplier={acme}")["matches"]]
+
+    receive("2.63")
+    page.click(CONFIRM)
+    give(page, "Reference", unique_word())
+    page.see("To answer 1")
+    page.click("The cost is right: row 2")
+    page.see("Sum: $18.41")
+    assert accepted_costs() == []
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert [float(one) for one in accepted_costs()] == [2.63]
+
+    for cost, outcome in ("2.71", "a similar one was accepted"), ("26.30", "last accepted from this supplier is 2.63"):
+        receive(cost)
+        give(page, "Reference", unique_word())
+        page.see(outcome)
+
+
+def test_a_code_names_its_product_and_a_customer_loses_only_a_wrong_cell_in_french(page, site, tmp_path):
+    sku, file = unique_word(), tmp_path / "liste.csv"
+    file.write_text(f"ITEM #;PW\n{sku};360,37\n")
+    page.open("/office#/import", language="fr")
+    send(page, file)
+    page.fill("A « ITEM # »", "Référence et nom")
+    page.fill("B « PW »", "Prix")
+    page.click("Confirmer et voir l\u2019aperçu")
+    page.click("Importer ces lignes")
+    page.see("importation est terminée.")
+    assert (find(site, sku)["name"], find(site, sku)["price"]) == (sku, "360.37")
+
+    (file := tmp_path / "clients.csv").write_text(f"Nom;Courriel;Téléphone\nAnna {sku};aucun;555 0101\n")
+    send(page, file)
+    page.click("Confirmer et voir l\u2019aperçu")
+    page.see("aucun", "pas une adresse de courriel", "sans cette cellule")
+    page.click("Importer ces lignes")
+    page.see("importation est terminée.")
+    assert [one["phone"] for one in site.get(f"/users?search={sku}")["users"]] == ["555 0101"]
+
+
 def test_a_file_of_products_asks_about_a_doubled_cost(page, site, cola, tmp_path):
     (file := tmp_path / "products.csv").write_text(f"SKU,Name,Cost,{unique_word()}\n{cola['sku']},Cola can,1.00,\n")
     page.open("/office#/import")

@@ -28,8 +28,8 @@ from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.shop import locations, regions
 from store_manager.services.spreadsheets import corrections, imports, reading, sending, surprises
 from store_manager.services.spreadsheets.formats.encodings import ENCODINGS
-from store_manager.services.spreadsheets.layout.fields import FIELDS
-from store_manager.services.spreadsheets.layout.kinds import COSTS, KINDS
+from store_manager.services.spreadsheets.layout.fields import FIELDS, SKU_AND_NAME
+from store_manager.services.spreadsheets.layout.kinds import COSTS, KINDS, PRODUCTS
 from store_manager.services.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.services.spreadsheets.options import COMMAND_LIMITS, DATE_ORDERS, GOODS, Hints
 from store_manager.settings import load
@@ -69,13 +69,17 @@ def _progress(title: str, total: int | None) -> Iterator[Callable[[int], None]]:
 
 
 def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
-    """Return the fields that people name for headers, as `Article=sku`; `Article=` leaves that column out."""
-    named = {}
+    """Return the fields that people name for headers, as `Article=sku`; `Article=` leaves that column out.
+
+    Of two fields for one header, the last counts. Only `sku` and `name` go together.
+    """
+    named: dict[str, str] = {}
     for text in given:
         header, sign, field = text.rpartition("=")
         if not sign or (field and field not in FIELDS):
             raise click.BadParameter(f"write HEADER=FIELD, with one of these fields: {', '.join(FIELDS)}")
-        named[header] = field
+        is_both = {named.get(header), field} == {"sku", "name"}
+        named[header] = SKU_AND_NAME if is_both else field
     return named
 
 
@@ -204,9 +208,16 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
                 _confirm_and_run(sender, options, shown, yes=yes)
         finally:
             _offer_corrections(sender, options["refused"])
-        if sheet.has_new_costs:
-            out.print(f"To take its costs: store-manager import --as {COSTS} {_name_again(file, options)}")
+        _offer_next_steps(sheet, file, options, shown)
         raise SystemExit(sender.is_incomplete)
+
+
+def _offer_next_steps(sheet: Sheet, file: Path, options: dict[str, Any], shown: int) -> None:
+    """Say how to take a delivery's costs, and end with the options that answer for open rows."""
+    if sheet.has_new_costs:
+        out.print(f"To take its costs: store-manager import --as {COSTS} {_name_again(file, options)}")
+    for line in import_matches.list_answers(sheet, shown):
+        out.print(line)
 
 
 def _check_refused(refused: Path | None, file: Path) -> None:
@@ -308,16 +319,39 @@ def _preview(sender: sending.Sender, shown: int) -> None:
 
 def _confirm_and_run(sender: sending.Sender, options: dict[str, Any], shown: int, *, yes: bool) -> None:
     if sender.is_partial_delivery:
-        raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
+        raise _partial_delivery_error(sender.sheet, shown)
     if sender.has_work and not yes:
         click.confirm("Import these rows?", abort=True)
     sender.check_reference()
     if sender.refuses_all:
-        out.print("No row fits, so nothing is imported or remembered.")
-        out.print("If the file is misread, add --as KIND or --column HEADER=FIELD.")
+        _explain_empty_import(sender)
     sender.remember_choices(is_confirmed=options["is_confirmed"], has_named_columns=bool(options["named"]))
     if sender.has_work:
         _run(sender, shown)
+
+
+def _partial_delivery_error(sheet: Sheet, shown: int) -> click.ClickException:
+    """Return the error for a delivery with wrong or waiting rows. It ends with the options that answer."""
+    if sheet.wrong:
+        message = "Correct these cells first: a delivery is booked as a whole."
+    else:
+        message = "Nothing is imported until each row has its answer: a delivery is booked as a whole."
+    return click.ClickException("\n".join([message, *import_matches.list_answers(sheet, shown)]))
+
+
+def _explain_empty_import(sender: sending.Sender) -> None:
+    """Say why no row comes in, and what may help."""
+    sheet = sender.sheet
+    if sheet.waiting_rows and not sender.has_rows_to_correct:
+        out.print("Nothing is imported yet.")
+    else:
+        out.print("No row fits, so nothing is imported or remembered.")
+    has_found_products = any(item.product for item in sheet.items)
+    if sender.has_rows_to_correct or not has_found_products:
+        out.print("If the file is misread, add --as KIND or --column HEADER=FIELD.")
+    lacks_names = sheet.kind.name == PRODUCTS and not sheet.layout.has_any("name") and not sheet.layout.names_by_sku
+    if lacks_names and sender.refusals:
+        out.print(f"To name new products by their SKUs, add --column HEADER={SKU_AND_NAME}")
 
 
 def _run(sender: sending.Sender, shown: int) -> None:
@@ -343,13 +377,17 @@ def _offer_corrections(sender: sending.Sender, path: Path | None) -> None:
         with click.open_file(path, "wb", lazy=True) as file:
             rows = corrections.write(sender.sheet, sender.refusals, codecs.getwriter("utf-8")(file))
         out.print(f"{count_rows(rows)} to correct written to {path}")
-    elif sender.is_incomplete:
+    elif sender.has_rows_to_correct:
         out.print("To get the rows to correct as a file, add --refused FILE.csv")
 
 
 def _sum_up(sender: sending.Sender, title: str) -> None:
     counts = [f"{count:,} {_OUTCOMES[outcome]}" for outcome, count in sender.counts.items() if count]
-    others = {"skipped": sender.sheet.skipped.count, "left out for a wrong cell": sender.sheet.refused}
+    others = {
+        "skipped": sender.sheet.skipped.count,
+        "left out for a wrong cell": sender.sheet.wrong,
+        "waiting for an answer": len(sender.sheet.waiting_rows),
+    }
     counts += [f"{count:,} {what}" for what, count in others.items() if count]
     out.print(f"{title} {', '.join(counts)}" if counts else "There are no new rows.")
 

@@ -17,7 +17,7 @@ from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.catalogue import products
 from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS
 from store_manager.services.spreadsheets.readers.known_costs import UNUSUAL_COST
-from store_manager.services.spreadsheets.sheets import ItemState
+from store_manager.services.spreadsheets.sheets import QUESTIONS, ItemState
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from store_manager.services.spreadsheets.sheets import Item, Sheet
 
 _NEW, _LEAVE_OUT = "+", "-"
-_OF_THE_PRODUCT = ("no_such_product", "several_products", "doubtful_product")
 _WITH_CHOICES = (UNUSUAL_COST, "no_unit")
 _LARGE_UNITS = {"g": "kg", "ml": "l", "mm": "m"}
 
@@ -42,12 +41,24 @@ def describe(sheet: Sheet, shown: int, currency: str) -> None:
     if sheet.total is not None:
         left_out = f"; the rows that are left out add up to {sheet.left_out:,}" if sheet.left_out else ""
         out.print(f"Sum: {sheet.total:,} {currency}{left_out}")
-    if sheet.kind.name != PRODUCTS and (waiting := sum(map(_has_question, sheet.items))):
-        out.print(f"To answer for {count_rows(waiting)}: --match ROW=SKU, --case-size ROW=UNITS or --leave-out ROW")
+
+
+def list_answers(sheet: Sheet, shown: int) -> list[str]:
+    """Return the lines that name the options for the open rows; none if no row is open."""
+    waiting = sum(map(_has_question, sheet.items))
+    if not waiting:
+        return []
+    takes_matches = sheet.kind.name != PRODUCTS
+    options = "--match ROW=SKU, --case-size ROW=UNITS" if takes_matches else "--accept-cost ROW"
+    lines = [f"To answer for {count_rows(waiting)}: {options} or --leave-out ROW"]
     for item in islice((one for one in sheet.items if one.reason in _WITH_CHOICES), shown):
         answers = [f"{_describe_size(item, size)}: --case-size {item.row}={size}" for size in item.likely_case_sizes]
-        answers += [f"The cost is right: --accept-cost {item.row}"] if item.reason == UNUSUAL_COST else []
-        out.print(f"  row {item.row}: {'. '.join(answers)}")
+        if takes_matches and not answers:
+            answers.append(f"{_describe_other_size(item)}: --case-size {item.row}=UNITS")
+        if item.reason == UNUSUAL_COST:
+            answers.append(f"The cost is right: --accept-cost {item.row}")
+        lines.append(f"  row {item.row}: {'. '.join(answers)}")
+    return lines
 
 
 def ask(sheet: Sheet, options: dict[str, Any], currency: str) -> bool:
@@ -81,7 +92,7 @@ def _ask_about(item: Item, options: dict[str, Any], currency: str) -> bool:
     sizes = {f"size {size}": size for size in item.likely_case_sizes}
     if item.reason in _WITH_CHOICES:
         labels = {key: _describe_size(item, size) for key, size in sizes.items()}
-        labels |= {"size": "Each holds another number of units"}
+        labels |= {"size": _describe_other_size(item)}
         labels |= {"cost": "The cost is right"} if item.reason == UNUSUAL_COST else {}
         choice = choose(labels | {"product": "Choose another product, leave the row out, or stop answering"})
     if choice == "cost":
@@ -105,6 +116,14 @@ def _describe_size(item: Item, size: int) -> str:
     return "It counts single units" if size == 1 else f"It counts cases of {size}"
 
 
+def _describe_other_size(item: Item) -> str:
+    """Return the answer after which the user types a case size."""
+    if item.product and item.product.unit:
+        return f"The row counts cases or pieces, each of a number of {item.product.unit}"
+    largest_named_size = max([item.case_size or 1, *item.likely_case_sizes])
+    return "The row counts cases" if largest_named_size == 1 else "The row counts cases of another size"
+
+
 def _create(item: Item, currency: str) -> str:
     """Create the product of a row, and return its SKU."""
     while True:
@@ -121,7 +140,7 @@ def _create(item: Item, currency: str) -> str:
 
 
 def _has_question(item: Item) -> bool:
-    return item.status == ItemState.OPEN and item.reason in (*_OF_THE_PRODUCT, *_WITH_CHOICES, "no_case_size")
+    return item.status == ItemState.OPEN and item.reason in QUESTIONS
 
 
 def _name_of(item: Item) -> str:

@@ -10,10 +10,10 @@ from rich.console import Console
 
 from store_manager.services.spreadsheets.customer_twins import CUSTOMER_CHOSEN
 from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS, HISTORY, PURCHASES
-from store_manager.services.spreadsheets.sheets import Line, Sheet, name_rows
+from store_manager.services.spreadsheets.sheets import Line, Sheet, WrongCell, name_rows
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
 
     from store_manager.services.batches import runs
     from store_manager.services.spreadsheets.surprises import Surprise
@@ -66,12 +66,15 @@ def _list_left_out(sheet: Sheet, shown: int) -> None:
         skipped.setdefault(one.message, []).append(one.row)
     for reason, rows in skipped.items():
         out.print(f"{count_rows(len(rows))} skipped ({reason}): {name_rows(rows, shown)}")
-    if sheet.refused:
-        out.print(f"{count_rows(sheet.refused)} with a wrong cell left out:")
-        _list_cells(sheet, shown, refused=True)
+    if sheet.wrong:
+        out.print(f"{count_rows(sheet.wrong)} with a wrong cell left out:")
+        _list_cells((cell for cell in _cells_of(sheet, refused=True) if not sheet.is_question(cell)), shown)
+    if sheet.waiting_rows:
+        out.print(f"{count_rows(len(sheet.waiting_rows))} waiting for an answer:")
+        _list_cells((cell for cell in _cells_of(sheet, refused=True) if sheet.is_question(cell)), shown)
     if sheet.incomplete:
         out.print(f"{count_rows(sheet.incomplete)} imported without a wrong optional cell:")
-        _list_cells(sheet, shown, refused=False)
+        _list_cells(_cells_of(sheet, refused=False), shown)
 
 
 def _list_surprises(surprises: list[Surprise], shown: int) -> None:
@@ -87,8 +90,11 @@ def _list_surprises(surprises: list[Surprise], shown: int) -> None:
             out.print(f"  … and {len(alike) - shown:,} more; --all shows them")
 
 
-def _list_cells(sheet: Sheet, shown: int, *, refused: bool) -> None:
-    cells = (cell for line in sheet.lines if line.refused == refused for cell in line.wrong)
+def _cells_of(sheet: Sheet, *, refused: bool) -> Iterator[WrongCell]:
+    return (cell for line in sheet.lines if line.refused == refused for cell in line.wrong)
+
+
+def _list_cells(cells: Iterator[WrongCell], shown: int) -> None:
     for cell in islice(cells, shown):
         out.print(f"  {cell.place}: {cell.message}")
     if next(cells, None):

@@ -37,10 +37,13 @@ class Fault(Exception):
         super().__init__(reason)
         self.reason, self.values, self._sentence = reason, values, sentence or reason
         self.details: dict[str, object] = {}
+        self.explanations: list[Fault] = []
+        """What is said after its own sentence."""
 
     def say(self, language: str) -> str:
-        """Return the sentence."""
-        return _say(self._sentence, self.values, language)
+        """Return the sentence, and those of its explanations."""
+        own_sentence = _say(self._sentence, self.values, language)
+        return ". ".join([own_sentence, *(explanation.say(language) for explanation in self.explanations)])
 
     def as_error(self, language: str) -> SpreadsheetUnreadable:
         """Return the error for a fault that concerns the whole file."""

@@ -75,6 +75,11 @@ class Sender:
         return bool(self.sheet.refused or self.sheet.incomplete or self.refusals or self.counts[LineOutcome.UNKNOWN])
 
     @property
+    def has_rows_to_correct(self) -> bool:
+        """Whether it is incomplete for another reason than rows that wait for an answer."""
+        return bool(self.sheet.wrong or self.sheet.incomplete or self.refusals or self.counts[LineOutcome.UNKNOWN])
+
+    @property
     def is_partial_delivery(self) -> bool:
         """Whether `run` would book a delivery without its wrong rows. A delivery must be booked as a whole."""
         return bool(self.has_work and self.sheet.refused and self.sheet.kind.name == DELIVERY)
@@ -96,13 +101,14 @@ class Sender:
             imports.plan(self.sheet, imports.reference_of(self.sheet, ""), self._read_lines)
 
     def remember_choices(self, *, is_confirmed: bool, has_named_columns: bool) -> None:
-        """Keep the user's matches for later files, and the layout too, unless the preview has refused every row."""
+        """Keep the user's matches for later files. Keep the layout and accepted costs too, unless no row comes in."""
         if is_confirmed and not self.refuses_all:
             imports.confirm_layout(self.sheet)
         elif has_named_columns and not self.refuses_all:
             imports.remember_columns(self.sheet)
         for _, supplier, match in self.sheet.new_matches:
-            supplier_matches.remember(supplier, match)
+            if match["accepted_cost"] is None or not self.refuses_all:
+                supplier_matches.remember(supplier, match)
 
     def run(self, on_row: Callable[[Line, runs.Line], None], on_piece: Callable[[int], None]) -> None:
         """Change the store. A row is refused if somebody has changed its values since the preview.

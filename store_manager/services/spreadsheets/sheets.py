@@ -6,6 +6,7 @@ import hashlib
 import pickle
 from dataclasses import dataclass, field
 from decimal import Decimal
+from string import ascii_uppercase
 from tempfile import SpooledTemporaryFile
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Self, TypeVar
 
@@ -13,6 +14,7 @@ import orjson
 
 from store_manager.models.text_enums import TextEnum
 from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.layout.kinds import PRODUCTS
 from store_manager.services.spreadsheets.layout.names import letter_of
 
 if TYPE_CHECKING:
@@ -27,6 +29,9 @@ SPOOLED = 8 << 20
 """More than these bytes are kept on disk."""
 
 MAX_ROWS_NAMED = 10
+
+QUESTIONS = ("no_such_product", "several_products", "doubtful_product", "no_case_size", "no_unit", "unusual_cost")
+"""The reasons for which a row waits for an answer. Its cells may well be right."""
 
 
 class ItemState(TextEnum):
@@ -97,6 +102,11 @@ class WrongCell(NamedTuple):
     place: str
     reason: str
     message: str
+
+    @property
+    def row(self) -> int:
+        """The number of its row."""
+        return int(self.place.lstrip(ascii_uppercase))
 
 
 @dataclass
@@ -186,6 +196,10 @@ class Sheet:
         """The reference that the user or an invoice has given."""
         self.refused = self.incomplete = 0
         """How many lines are refused, and how many others have a wrong cell."""
+        self.wrong = 0
+        """How many of the refused lines need a correction, and not only answers."""
+        self.waiting_rows: set[int] = set()
+        """The rows of refused lines that wait for an answer."""
         self.has_new_costs = False
         """Whether a delivery has other costs than its products."""
         self.has_fractions = False
@@ -224,7 +238,21 @@ class Sheet:
         self._digest.update(orjson.dumps(line.values, option=orjson.OPT_SORT_KEYS))
         self.has_credit |= not line.values.keys().isdisjoint(("store_credit", "points", "debt"))
         self.refused += line.refused
+        if line.refused:
+            self._count_refused(line)
         self.incomplete += bool(line.wrong) and not line.refused
+
+    def _count_refused(self, line: Line) -> None:
+        questions = [cell for cell in line.wrong if self.is_question(cell)]
+        self.waiting_rows.update(cell.row for cell in questions)
+        only_waits = bool(questions) and questions == line.wrong
+        self.wrong += not only_waits
+
+    def is_question(self, cell: WrongCell) -> bool:
+        """Tell whether an answer settles a cell, without a change of the file. A catalogue asks only about costs."""
+        if self.kind.name == PRODUCTS:
+            return cell.reason == "unusual_cost"
+        return cell.reason in QUESTIONS
 
     def add_notes(self, row: int, notes: list[Fault]) -> None:
         """Keep the notes on how a row was read."""

@@ -85,14 +85,136 @@ def test_cases_that_are_billed_as_pieces_stop_a_script_until_their_size_is_known
     assert held(cola) == (2 * 48, 24 + 26)
 
 
-def test_an_accepted_cost_holds_only_for_that_cost_and_supplier(cola, script, dialogue):
+def test_an_accepted_cost_holds_only_near_that_cost_and_for_that_supplier(cola, script, dialogue):
     supplier = ("--supplier", cola.supplier)
     script(note(cola), *supplier, "--accept-cost", "2")
     script(note(cola), *supplier)
     assert "would cost" in script(note(cola), "--supplier", "Borel", "--match", f"2={cola.sku}", status=1)
-    script(note(cola, 13), *supplier, status=1)
-    dialogue(note(cola, 13), "", cola.supplier, "the cost is right")
-    assert held(cola) == (6, 24 + 24 + 26)
+    script(note(cola, 24), *supplier, status=1)
+    dialogue(note(cola, 24), "", cola.supplier, "the cost is right")
+    assert held(cola) == (6, 24 + 24 + 48)
+
+
+@pytest.fixture
+def berries():
+    costs = {"price": Decimal("3.49"), "cost": Decimal("1.21")}
+    return new_product(0, name="Strawberries", supplier=new_key(), supplier_sku=new_key(), **costs)
+
+
+def delivery(product, *costs):
+    rows = [f"{product.supplier_sku},{product.name},7,{cost}" for cost in costs]
+    return "¶".join(["Supplier SKU,Description,Delivered,Unit cost", *rows])
+
+
+@pytest.fixture
+def asked(post):
+    """Returns those of the costs about which a delivery of a product is asked."""
+
+    def send(product, costs):
+        items = post(delivery(product, *costs.split()), supplier=product.supplier)["items"]
+        return " ".join(cost for cost, item in zip(costs.split(), items, strict=True) if item["status"] == "open")
+
+    return send
+
+
+def test_an_accepted_cost_is_known_until_another_one_is_accepted(berries, script, asked, client):
+    supplier = ("--supplier", berries.supplier)
+    script(delivery(berries, "2.63"), *supplier, "--accept-cost", "2")
+    assert "a similar one was accepted" in script(delivery(berries, "5.25"), *supplier)
+    assert asked(berries, "0.60 0.61 2.50 2.70 5.25 5.26 26.00") == "0.60 5.26 26.00"
+    assert "last accepted from this supplier is 2.63" in script(delivery(berries, "26.00"), *supplier, status=1)
+
+    script(delivery(berries, "5.25"), *supplier, "--accept-cost", "2")
+    assert asked(berries, "1.21 2.62 2.63 10.49 10.50") == "2.62 10.50"
+    assert client.patch(f"/products/{berries.product_id}", json={"cost": "0.41"}).status_code == 200
+    assert asked(berries, "0.41 1.21 5.30") == "1.21"
+    client.delete("/supplier-matches", query_string={"supplier": berries.supplier, "code": berries.supplier_sku})
+    assert asked(berries, "0.41 5.30") == "5.30"
+
+
+def test_an_accepted_cost_brings_no_new_question_for_a_product_without_a_cost(script, asked):
+    figs = new_product(0, name="Figs", price=Decimal("3.49"), supplier=new_key(), supplier_sku=new_key())
+    script(delivery(figs, "3.71"), "--supplier", figs.supplier, "--accept-cost", "2")
+    assert asked(figs, "0.37 3.90 7.42") == "7.42"
+
+
+def test_a_cost_that_is_not_imported_teaches_nothing(berries, script, post, asked):
+    answer = ("--supplier", berries.supplier, "--accept-cost", "2")
+    script(delivery(berries, "2.63"), *answer, "--preview")
+    post(delivery(berries, "2.63"), supplier=berries.supplier, accepted_costs='{"2": true}')
+    script(delivery(berries, "2.63", "26.30"), *answer, status=1)
+    script(delivery(berries, "2.63", "26.30").replace("Delivered", "Quantity"), *answer, "--as", "purchases", status=1)
+    assert (asked(berries, "2.63"), held(berries)) == ("2.63", (0, 0))
+
+
+def test_a_case_size_ends_a_cost_that_was_accepted_by_mistake(cola, script, command, asked):
+    reference = ("--reference", new_key())
+    script(delivery(cola, "12.24"), "--supplier", cola.supplier, "--accept-cost", "2", *reference)
+    command("import", "--undo", *reference)
+    script(delivery(cola, "12.24"), "--supplier", cola.supplier, "--case-size", "2=24", *reference)
+    assert held(cola) == (7 * 24, 7 * Decimal("12.24"))
+    assert asked(cola, "12.24 293.76") == "293.76"
+
+
+def test_a_changed_match_keeps_nothing_of_the_former_one(cola, client):
+    item = {"supplier": cola.supplier, "code": "AC-7"}
+    answers = {"product_id": str(cola.product_id), "case_size": 24, "unit": "case", "accepted_cost": "1.13"}
+    for match in item | answers, item:
+        assert client.put("/supplier-matches", json=match).status_code == 204
+    [stored] = client.get("/supplier-matches", query_string={"supplier": cola.supplier}).json["matches"]
+    assert [name for name in answers if stored[name] is not None] == []
+
+
+def test_a_cost_that_is_accepted_for_cases_is_known_for_each_piece(cola, script, asked, post):
+    supplier = ("--supplier", cola.supplier)
+    script(delivery(cola, "31.20"), *supplier, "--case-size", "2=24", "--accept-cost", "2")
+    assert asked(cola, "33.00 1.30 748.80") == "1.30 748.80"
+    in_dozens = delivery(cola, "16.20,dozen").replace("Unit cost", "Unit cost,Unit")
+    assert first(post(in_dozens, supplier=cola.supplier), "delta", "unit_cost") == [7 * 12, "1.35"]
+
+
+def test_the_question_says_how_its_cost_was_computed(cola, script, post):
+    def message(content, **query):
+        return post(content, supplier=cola.supplier, **query)["items"][0]["message"]
+
+    assert "0.55 was divided by a case of 6." in message(delivery(cola, "0.55"), case_sizes='{"2": 6}')
+    script(delivery(cola, "12.24"), "--supplier", cola.supplier, "--case-size", "2=24")
+    said = script(delivery(cola, "0.55"), "--supplier", cola.supplier, status=1)
+    assert "0.0229 instead of 0.50. The file\u2019s 0.55 was divided by the remembered case of 24. Check" in said
+    assert "0,55, a été divisé par le colis de 24 retenu" in message(delivery(cola, "0.55"), language="fr")
+    with_total = delivery(cola, "3.85").replace("Unit cost", "Line total")
+    assert "3.85 and the remembered case of 24" in message(with_total)
+    with_discount = delivery(cola, "12.24,90").replace("Unit cost", "Unit cost,Discount %")
+    assert "12.24 and the remembered case of 24" in message(with_discount)
+
+
+@pytest.mark.parametrize("costs", [("29.04",), ("29.04", "1.19")])
+def test_a_script_ends_with_the_options_that_answer(berries, script, costs):
+    said = script(delivery(berries, *costs), "--supplier", berries.supplier, status=1)
+    assert "1 row waiting for an answer:" in said
+    assert [word for word in ("wrong", "orrect", "misread") if word in said] == []
+    assert said.endswith("row 2: It counts cases of 24: --case-size 2=24. The cost is right: --accept-cost 2\n")
+
+
+def test_a_wrong_cell_is_told_from_a_question(berries, script, dialogue):
+    said = script(delivery(berries, "29.05", "1.19", "dear"), "--supplier", berries.supplier, status=1)
+    assert "1 left out for a wrong cell, 1 waiting for an answer" in said
+    assert ("Correct these cells first" in said, "The row counts cases: --case-size 2=UNITS" in said) == (True, True)
+    assert "1. The row counts cases\n" in dialogue(delivery(berries, "29.05"), "", berries.supplier, "1", "24")
+    assert held(berries)[0] == 7 * 24
+
+
+def test_a_delivery_against_an_order_asks_whether_it_counts_pieces_or_cases(cola, script, post, client):
+    number = new_key()
+    client.post("/suppliers", json={"name": number})
+    order = f"Order no,Supplier,SKU,Name,Quantity,Unit cost,Status¶{number},{number},{cola.sku},Cola can,72,0.51,sent"
+    script(order, "--as", "purchases")
+    content = f"SKU,Name,Quantity,Case size,{new_key()}¶{cola.sku},Cola can,2,24,"
+    assert post(content, kind="delivery", purchase_order=number)["reason"] == "unclear_cases"
+    against_order = ("--as", "delivery", "--purchase-order", number)
+    assert "--column Quantity=cases" in script(content, *against_order, status=1)
+    script(content, *against_order, "--column", "Quantity=cases")
+    assert held(cola)[0] == 48
 
 
 def test_an_unusual_cost_in_a_file_of_products_waits_for_its_answer(cola, script, dialogue):
@@ -178,6 +300,11 @@ def test_an_unread_column_of_units_is_pointed_out(script, dialogue, post):
     assert "D “Unidad” is not read, but may be the unit." in post(content)["notes"]
     dialogue(content, "", "unit", "")
     assert (find_product(sku).unit, held(find_product(sku))[0]) == ("g", 12_000)
+
+
+def test_a_unit_in_the_first_column_does_not_follow_the_weight_in_the_last(script):
+    script(f"Unit,SKU,Name,Price,Weight¶kg,{(sku := new_key())},Leeks loose,3.27,1")
+    assert (find_product(sku).unit, find_product(sku).price_per) == ("g", 1000)
 
 
 def test_a_price_that_rises_a_hundredfold_is_a_surprise(cola, script, post):

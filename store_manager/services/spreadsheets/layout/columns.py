@@ -12,7 +12,7 @@ from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.invoices import Invoice
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import guesses, kinds, programs
-from store_manager.services.spreadsheets.layout.fields import FIELDS
+from store_manager.services.spreadsheets.layout.fields import FIELDS, SKU_AND_NAME
 from store_manager.services.spreadsheets.layout.headers import original_headers
 from store_manager.services.spreadsheets.layout.names import letter_of, read_header
 from store_manager.services.spreadsheets.layout.own_exports import is_own_export
@@ -110,6 +110,12 @@ class Layout:
         return {column: field for column, field in self.assigned.items() if field in CODES}
 
     @property
+    def names_by_sku(self) -> bool:
+        """Whether the user has said that the SKUs of a catalogue also name its new products."""
+        is_assigned = any(self.assigned.get(column) == SKU_AND_NAME for column in self.columns_of("sku"))
+        return is_assigned and self.kind.name == kinds.PRODUCTS and "name" not in self.fields
+
+    @property
     def has_net_cost(self) -> bool:
         """Whether the name of the cost says that discounts are taken off it."""
         return any("net" in self.header.words[column].split() for column in self.columns_of("cost"))
@@ -193,6 +199,8 @@ class Layout:
     def describe(self) -> list[dict[str, Any]]:
         """Return the letter, header, field and first values of each column that has a header, a field or values."""
         fields = {column: field for field, columns in self.fields.items() for column in columns}
+        if self.names_by_sku:
+            fields |= dict.fromkeys(self.fields["sku"], SKU_AND_NAME)
         undecided = self.list_undecided()
         return [
             {

@@ -8,6 +8,7 @@ from dataclasses import replace
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import balance_columns, guesses, kinds, purchase_columns, sales_columns
 from store_manager.services.spreadsheets.layout.columns import NOT_KEPT, Layout
+from store_manager.services.spreadsheets.layout.fields import SKU_AND_NAME
 from store_manager.services.spreadsheets.layout.names import PRICES, read_header
 
 _OF_PRODUCTS = re.compile(r"\b(variant|metafields|google|seo|price|incoming|committed|(un)?available)\b")
@@ -37,6 +38,9 @@ def _read_assigned(layout: Layout) -> Layout:
     for column, field in sorted(layout.assigned.items()):
         if field:
             layout = layout.with_further_columns("price" if field in PRICES else field, column)
+    both = layout.columns_of(SKU_AND_NAME)
+    if both:
+        layout = layout.without_fields(SKU_AND_NAME).with_missing_fields({"sku": both, "name": both})
     return layout
 
 

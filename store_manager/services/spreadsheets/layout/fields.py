@@ -18,6 +18,9 @@ class Field(NamedTuple):
     """The names of its column in any file, without accents and signs. An earlier name wins over a later one."""
 
 
+SKU_AND_NAME = "sku_and_name"
+"""The field of a column of SKUs that also name the new products. Only the user assigns it."""
+
 _BOUGHT = "costs delivery arrivals suppliers purchases"
 _GOODS = f"products prices stock {_BOUGHT}"
 
@@ -221,6 +224,7 @@ FIELDS = {
     "reorder_targets": Field(TEXT, "products"),
     "pack_of": Field(TEXT, "products"),
     "pack_units": Field(COUNT, "products"),
+    SKU_AND_NAME: Field(CODE, "products"),
 }  # fmt: skip
 """A field without kinds only helps to find another one, as `unit_price` does."""
 

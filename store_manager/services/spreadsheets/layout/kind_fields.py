@@ -63,6 +63,8 @@ def _read_details_of_customer(layout: Layout) -> Layout:
 
 def drop_misleading(layout: Layout, target: Target) -> Layout:
     """Leave out the columns that have their usual meaning only beside certain others."""
+    if "name" in layout.fields and layout.fields["name"] == layout.columns_of("sku"):
+        layout = layout.without_fields("name")  # it has shown the kind of file, and names only new products
     if "option" not in layout.declared and not _needs_options(layout):
         layout = layout.without_fields("option")
     if _is_unit_of_size(layout):
@@ -87,8 +89,8 @@ def _is_unit_of_size(layout: Layout) -> bool:
     """Tell whether an undeclared unit follows a size. `5, kg` describes a bag, and its price is not per kilogram."""
     if "unit" not in layout.fields or "unit" in layout.declared:
         return False
-    previous_name = layout.header.folded[layout.fields["unit"][0] - 1]
-    return bool(PACK_SIZE.search(previous_name))
+    column = layout.fields["unit"][0]
+    return column > 0 and bool(PACK_SIZE.search(layout.header.folded[column - 1]))
 
 
 def _has_exported_options(layout: Layout) -> bool:

@@ -56,14 +56,7 @@ KINDS = {
         Kind(STOCK, "counts", (_CODES, ("on_hand",))),
         Kind(DELIVERY, "adjustments", (_OF_SUPPLIER, ("received", "cases"))),
         Kind(HISTORY, "history", (("sold_at",), ("price", "row_total"))),
-        Kind(
-            CUSTOMERS,
-            "customers",
-            (
-                ("email", "phone", "opening_balance", "points", "debt", "credit_limit"),
-                ("name", "first_name", "company", "email", "phone"),
-            ),
-        ),
+        Kind(CUSTOMERS, "customers", (("name", "first_name", "company", "email", "phone"),)),
         Kind(GIFT_CARDS, "balances", (("card_code",), ("opening_balance",))),
         Kind(SUPPLIERS, "suppliers", ()),
         Kind(PURCHASES, "purchases", (_OF_SUPPLIER, ("quantity",))),

@@ -17,7 +17,9 @@ def require_fields(layout: Layout, *, is_kind_guessed: bool) -> None:
     """Raise Fault if the file lacks a field that its kind needs. A guessed kind raises a Question for another kind."""
     header = layout.header
     named_columns = header.describe(*(column for column, name in enumerate(header.names) if name))
-    if len(layout.fields) <= 1 and not header.known_count:
+    has_names_of_customers = layout.kind.name == kinds.CUSTOMERS and "name" in layout.declared
+    has_enough_fields = len(layout.fields) > 1 or has_names_of_customers
+    if not has_enough_fields and not header.known_count:
         raise Fault("no_header", sentence="unknown_columns", columns=named_columns)
     missing = _find_missing_group(layout)
     if missing is None:

@@ -66,15 +66,13 @@ def build_layout(header: HeaderRow, hints: Hints, target: Target, remembered: Re
         # What the file is.
         known = KnownProducts(layout, target)
         layout = replace(layout, kind=kind_choice.choose_kind(layout, known, is_recalled=is_kind_recalled))
-        before_fitting = layout
         layout = supplier_columns.find_purchase_order(layout, hints, target)
 
         # What the columns mean in this kind of file.
         layout = kind_fields.fit_general_fields(layout)
         if layout.kind.name in kinds.FROM_SUPPLIERS:
             layout = supplier_columns.fit_fields(layout)
-            # A delivery against an order is asked only about columns whose own names say "received" and "case size".
-            supplier_columns.require_clear_cases(before_fitting if layout.kind == kinds.ARRIVAL else layout)
+            supplier_columns.require_clear_cases(layout)
             layout = supplier_columns.note_ordered_pieces(layout)
         layout = kind_fields.drop_misleading(layout, target)
         layout = kind_fields.read_pack_as_option(layout)

@@ -10,7 +10,7 @@ from store_manager.models.products import Product
 from store_manager.models.stocks import MovementReason
 from store_manager.money import minor_unit, round_to_step
 from store_manager.services.batches.purchase_lines import COST_STEP
-from store_manager.services.spreadsheets.faults import Choice, Fault, Question
+from store_manager.services.spreadsheets.faults import Choice, Fault, Question, show_amount
 from store_manager.services.spreadsheets.layout.kinds import COSTS, SUPPLIERS
 from store_manager.services.spreadsheets.layout.questions import assign_columns, names_pieces
 from store_manager.services.spreadsheets.measures import MEASURES
@@ -124,9 +124,14 @@ class SupplierReader(GoodsReader):
         | the row is refused already, or has no cost             | nothing                                     |
         | a remembered case size may not hold for this row       | open: does it count cases or single units?  |
         | the goods are free, or the cost is plausible           | nothing                                     |
-        | all costs are accepted, or this one was for its item   | the note `cost_accepted`                    |
+        | all costs are accepted                                 | the note `cost_accepted`                    |
         | the user accepts the cost of this row                  | that note, and the cost is remembered       |
+        | it is near the cost that was accepted for its item     | the note `near_accepted_cost`               |
         | otherwise                                              | open, with the case sizes that would fit    |
+
+        If strawberries cost 1.20 and 2.60 was accepted, the costs 0.61 to 5.19 pass. Only an answer moves the accepted
+        cost, so costs can't creep up unasked. It is a cost of the product's units, whatever a row counts, and it stays
+        when the product's cost changes.
         """
         if row.line.refused or not cost_text:
             return
@@ -137,35 +142,64 @@ class SupplierReader(GoodsReader):
         question = self._find_cost_question(cost, product) if cost > 0 else None
         if question is None:
             return
-        if self._was_accepted_before(row, cost) or self.hints.accept_all_costs:
+        accepted_cost = self.matcher.recall_cost(row)
+        if self.hints.accept_all_costs:
             row.notes.append(Fault("cost_accepted"))
         elif row.number in self.hints.accepted_costs:
             row.notes.append(Fault("cost_accepted"))
             self.matcher.learn_cost(row, cost)
+        elif accepted_cost and known_costs.is_near(cost, accepted_cost):
+            row.notes.append(Fault("near_accepted_cost"))
         else:
-            cost_field = next(field for field in COST_FIELDS if field in row.filled)
-            row.report(cost_field, question)
+            row.report(_cost_field_of(row), self._explain(question, row, cost, accepted_cost))
             self._offer_case_sizes(row, product, cost)
 
     def _find_cost_question(self, cost: Decimal, product: Product) -> Fault | None:
         return known_costs.find_question(cost, product, self.target, self.source.sheet.language)
 
-    def _was_accepted_before(self, row: Row, cost: Decimal) -> bool:
-        """Tell whether a person has accepted just this cost for the supplier's item."""
-        accepted_cost = self.matcher.recall_cost(row)
-        if not accepted_cost:
-            return False
-        return Decimal(self.round_per_unit(accepted_cost)) == cost
+    def _explain(self, question: Fault, row: Row, cost: Decimal, accepted_cost: Decimal | None) -> Fault:
+        """Return the question about a cost, with how that cost was computed, and with the one that was accepted."""
+        if "cost" not in question.values:  # it names no amount
+            return question
+        explained = Fault(question.reason, sentence="cost_differs", **question.values)
+        amount_in_file = Decimal(row.get(_cost_field_of(row)) or 0)
+        if amount_in_file and amount_in_file != cost:
+            explained.explanations.append(self._explain_conversion(row, amount_in_file))
+        if accepted_cost:
+            explained.explanations.append(Fault("last_accepted_cost", cost=self._show(accepted_cost)))
+        explained.explanations.append(Fault("check_cases"))
+        return explained
+
+    def _explain_conversion(self, row: Row, amount_in_file: Decimal) -> Fault:
+        """Say which amount of the file a unit cost comes from, and which case size has divided it."""
+        amount = self._show(amount_in_file)
+        is_remembered = self.matcher.has_remembered_size(row)
+        is_of_pieces = not (row.item.product and row.item.product.unit)
+        is_divided = is_of_pieces and any(note.reason == "cost_of_case" for note in row.notes)
+        is_changed_otherwise = not row.filled.keys().isdisjoint(("discount_rate", "price_per"))
+        if is_divided and not is_changed_otherwise:
+            size = row.item.case_size or units.read_case_size(row.copy_aside())
+            return Fault("divided_by_remembered" if is_remembered else "divided_by_case", amount=amount, size=size)
+        if is_remembered:
+            return Fault("computed_with_remembered", amount=amount, size=row.item.case_size)
+        return Fault("computed_cost", amount=amount)
+
+    def _show(self, amount: Decimal) -> str:
+        return show_amount(amount, self.target.currency, self.source.sheet.language)
 
     def _offer_case_sizes(self, row: Row, product: Product, cost: Decimal) -> None:
         """Offer the case sizes that would make an unusual cost plausible. It tries 1 and the product's pack size.
 
         If a can is known to cost 0.50 and comes in packs of 24, a row with a cost of 12.00 is offered the size 24.
+        Without a pack size, 24 is offered only because 12.00 is exactly 24 times 0.50.
         """
         if product.unit or units.name_counted(row) == units.CASE:
             return
         billed_cost = cost * (row.item.case_size or 1)
-        sizes = sorted({1, product.pack_size or 1})
+        if product.pack_size:
+            sizes = sorted({1, product.pack_size})
+        else:
+            sizes = sorted({1, *known_costs.list_exact_multiples(billed_cost, product, self.target)})
         row.item.likely_case_sizes = tuple(
             size for size in sizes if self._find_cost_question(billed_cost / size, product) is None
         )
@@ -302,6 +336,10 @@ class SupplierReader(GoodsReader):
             row.report("cost", Fault("no_case_size", sentence="invoice_unit"))
             return None
         return self.fit_amount(row, "cost", cost, product, measure)
+
+
+def _cost_field_of(row: Row) -> str:
+    return next(field for field in COST_FIELDS if field in row.filled)
 
 
 def _divide_listed_cost(row: Row, product: Product, cost: str, listed_per: Decimal) -> str:

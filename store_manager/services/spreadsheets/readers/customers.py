@@ -28,6 +28,7 @@ IMPORTED_EXEMPTION = "Imported as exempt"
 """The reason of an exemption for which the file has only a yes."""
 
 _CHANGES_PRICES, _BRINGS_BALANCES = "batch_prices", "batch_balances"
+_BALANCES = ("store_credit", "debt", "points")
 _NO_EXEMPTION = frozenset({"no", "n", "false", "0", "none", "non", "faux"})
 
 
@@ -65,7 +66,8 @@ class CustomerReader(LineReader):
         row.put("user_id", self.hints.matches.get(row.number))
         row.require("email", "phone", "name", "first_name", "company")
         row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
-        row.copy("email", "phone")
+        identifying_field = "email" if "email" in row.filled else "phone"
+        wrong_contacts = self._read_contacts(row)
         if "user_id" not in row.values:
             self._complete_name(row)
         self._read_exemption(row)
@@ -77,9 +79,40 @@ class CustomerReader(LineReader):
         if "points" in row.filled:
             self._read_points(row)
         self._read_details(row)
+        if identifying_field in wrong_contacts and "user_id" not in row.values:
+            self._refuse_if_contact_is_needed(row, identifying_field)
         if not self._lists_invoices:
-            self.report_repeat(row, "email")
+            self._report_repeated_email(row)
             self._report_repeated_customer(row)
+
+    def _read_contacts(self, row: Row) -> list[str]:
+        """Give the line its e-mail address and phone. Report those that the store would refuse, and return them."""
+        wrong_fields: list[str] = []
+        for field in ("email", "phone"):
+            if field not in row.filled:
+                continue
+            row.copy(field)
+            if field in row.values and field in dict(self.target.check(CUSTOMERS, {field: row.values[field]})):
+                row.report(field, Fault("invalid", sentence=f"wrong_{field}", text=row.shown(field)))
+            if field not in row.values:
+                wrong_fields.append(field)
+        return wrong_fields
+
+    def _refuse_if_contact_is_needed(self, row: Row, field: str) -> None:
+        """Refuse a row that has lost the contact which identifies it, if it has a balance or has no name.
+
+        The corrected row would be a new customer, who would get the balance a second time.
+        """
+        has_balance = self._lists_invoices or not row.values.keys().isdisjoint(_BALANCES)
+        if has_balance:
+            row.report(field, Fault("invalid", sentence="balance_needs_contact"))
+        row.line.refused |= has_balance or "name" not in row.values
+
+    def _report_repeated_email(self, row: Row) -> None:
+        """Refuse a row with the address of an earlier one. Without that address, it would be a second customer."""
+        if "email" in row.values:
+            self.report_repeat(row, "email")
+            row.line.refused |= "email" not in row.values
 
     def _report_repeated_customer(self, row: Row) -> None:
         """Report a row for which the customer of an earlier row was chosen, or that has only its name and phone."""
@@ -104,7 +137,7 @@ class CustomerReader(LineReader):
             row.notes.append(Fault("no_name"))
             if "email" not in row.values:  # with an address, the batch names only a customer who is new
                 row.put("name", row.values.get("phone"))
-        elif row.filled.keys().isdisjoint(("email", "phone")):
+        elif row.filled.keys().isdisjoint(("email", "phone", *DETAILS)):
             row.notes.append(Fault("only_name"))
 
     def _read_details(self, row: Row) -> None:

@@ -12,6 +12,7 @@ from itertools import islice
 
 from store_manager.models.batches import MAX_LINES
 from store_manager.models.products import Product
+from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.spreadsheets.faults import Fault, show_amount
 from store_manager.services.spreadsheets.options import Target
 from store_manager.services.spreadsheets.readers.rows import Row, Source
@@ -41,7 +42,7 @@ def find_question(cost: Decimal, product: Product, target: Target, language: str
         if _is_above_price(cost, product):
             return Fault(UNUSUAL_COST, sentence="cost_above_price", name=product.name)
         return None
-    if any(_is_near(cost, known_cost) for known_cost in known_costs):
+    if any(is_near(cost, known_cost) for known_cost in known_costs):
         return None
     return Fault(
         UNUSUAL_COST,
@@ -57,7 +58,14 @@ def _list_visible_costs(product: Product, target: Target) -> list[Decimal]:
     return stored_costs if stored_costs and target.shows_costs else []
 
 
-def _is_near(cost: Decimal, known_cost: Decimal) -> bool:
+def list_exact_multiples(billed_cost: Decimal, product: Product, target: Target) -> list[int]:
+    """Return how many units give exactly this amount, at each known cost: 24 for 12.00, if a can costs 0.50."""
+    multiples = [billed_cost / known_cost for known_cost in _list_visible_costs(product, target)]
+    return [int(multiple) for multiple in multiples if multiple <= MAX_CASE_SIZE and multiple % 1 == 0]
+
+
+def is_near(cost: Decimal, known_cost: Decimal) -> bool:
+    """Tell whether a cost is more than half of a known one, and less than its double."""
     return known_cost / FACTOR < cost < known_cost * FACTOR
 
 

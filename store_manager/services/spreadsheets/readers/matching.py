@@ -138,8 +138,18 @@ class Matcher:
         _, match = self._recall(row)
         return match.accepted_cost if match and self._target.shows_costs and _is_about(match, row) else None
 
+    def has_remembered_size(self, row: Row) -> bool:
+        """Tell whether a row's case size comes from an earlier answer for its item."""
+        _, match = self._recall(row)
+        if match is None or row.number in self._hints.case_sizes:
+            return False
+        return bool(row.item.case_size) and match.case_size == row.item.case_size
+
     def learn_cost(self, row: Row, cost: Decimal) -> None:
-        """Let an accepted cost hold for a row's item, which keeps its case size."""
+        """Let an accepted cost hold for a row's item, which keeps its case size.
+
+        It replaces the cost that was accepted before. Another product or case size for the item ends it.
+        """
         if self._target.shows_costs and self._target.has_finished(TO_1_4):
             code, match = self._recall(row)
             kept = {"case_size": match.case_size, "unit": match.unit} if match and _is_about(match, row) else {}

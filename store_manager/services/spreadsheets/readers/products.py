@@ -9,6 +9,7 @@ from typing import Any
 import orjson
 
 from store_manager.models.locations import MAIN
+from store_manager.models.products import Product
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import is_empty, read_code
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
@@ -97,7 +98,10 @@ class ProductReader(StockReader):
         row.put("sku", self.skus.read(row, handle=shared.get("handle", ""), name=shared.get("name", "")))
         if "sku" not in row.values and not row.line.refused:
             row.require("sku", "name", "handle")
-        self._read_name(row, shared, inherited)
+        if self.layout.names_by_sku:
+            self._name_by_sku(row)
+        else:
+            self._read_name(row, shared, inherited)
         self._read_family(row)
         located = self._by_location.set_aside(row)
         self._read_prices(row, inherited)
@@ -221,6 +225,17 @@ class ProductReader(StockReader):
         elif (first := self.first_row_of(row, "sku", row.values["sku"])) != row.number:
             row.report("sku", Fault("repeated", text=row.raw(source), row=first), row.filled[source][0])
 
+    def _name_by_sku(self, row: Row) -> None:
+        """Call a new product by its SKU. A product of the store keeps its name, which somebody may have improved."""
+        if "sku" in row.values:
+            known = self._find_known(row)
+            row.put("name", known.name if known else row.values["sku"])
+
+    def _find_known(self, row: Row) -> Product | None:
+        """Return the product that a line with a SKU changes or restores."""
+        sku = row.values["sku"]
+        return self.target.find_product(sku) or self.target.find_restored([row.values]).get(sku)
+
     def _read_name(self, row: Row, shared: Shared, inherited: Shared) -> None:
         """Give the line a name that tells it from the other variants, and its family."""
         name, family = shared.get("name"), inherited.get("name") or shared.get("name")
@@ -301,8 +316,7 @@ class ProductReader(StockReader):
         """Let the till ask for the price of a new product without one. A price that the store has stays."""
         if not _lacks_price(row) or "price" in row.values or "name" not in row.values or self.layout.may_hide_price:
             return
-        sku = row.values["sku"]
-        known = self.target.find_product(sku) or self.target.find_restored([row.values]).get(sku)
+        known = self._find_known(row)
         # The second case keeps the lines the same after their import, so that the file finds them again.
         if row.values.get("open_price", True) and (known is None or (known.open_price and not known.price)):
             row.values |= {"price": "0", "open_price": True}

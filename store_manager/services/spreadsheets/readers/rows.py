@@ -22,6 +22,11 @@ _ESSENTIAL = frozenset(
 )
 """The fields whose wrong cell refuses the whole product. Without any other field, a product can still be sold."""
 
+_OPTIONAL_OF_CUSTOMER = frozenset(
+    {"email", "phone", "tax_exempt", "taxable", "customer_group", "credit_limit", "due_days"}
+)
+"""The fields whose wrong cell does not keep a customer out. A balance comes in only once, so it is not among them."""
+
 NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "None", "-"})
 _NEVER_TEXT = list_fields(AMOUNT, COUNT, FLAG, TIME) - {"price", "received", "cases"}
 _NEVER_TEXT |= {"barcode", "option", "parent", "cancelled_at"}
@@ -125,7 +130,13 @@ class Row:
         wrong = WrongCell(cell, fault.reason, fault.say(self._sheet.language))
         if wrong not in self.line.wrong:
             self.line.wrong.append(wrong)
-        self.line.refused |= self._sheet.kind.name != kinds.PRODUCTS or name in _ESSENTIAL
+        self.line.refused |= not self._is_optional(name)
+
+    def _is_optional(self, name: str) -> bool:
+        """Tell whether the row can be imported without this value."""
+        if self._sheet.kind.name == kinds.CUSTOMERS:
+            return name in _OPTIONAL_OF_CUSTOMER
+        return self._sheet.kind.name == kinds.PRODUCTS and name not in _ESSENTIAL
 
 
 class Source(NamedTuple):

@@ -86,9 +86,12 @@ function explainRival(error) {
   throw error instanceof Refused && error.code === "IDEMPOTENCY_KEY_REUSED" ? new Mistake(t("just_booked")) : error;
 }
 
-/** Store what a supplier's items are. The store then needs these answers no more. @param {Sheet} sheet @param {Answers} answers */
-async function remember(sheet, answers) {
-  for (const { row, ...body } of may("set_supplier_match") ? sheet.new_matches : []) {
+/** An accepted cost silences later questions, so only an import stores it. @param {Sheet["new_matches"][number]} match */
+const waitsForImport = (match) => Boolean(match.accepted_cost);
+
+/** Store what a supplier's items are. The store then needs these answers no more. @param {Sheet["new_matches"]} matches @param {Answers} answers */
+async function remember(matches, answers) {
+  for (const { row, ...body } of may("set_supplier_match") ? matches : []) {
     await call("PUT", "/supplier-matches", { body: { ...body, accepted_cost: body.accepted_cost ?? undefined } });
     // Some sizes hold for one row only. During an upgrade, so does a cost.
     const answer = answers.get(row);
@@ -154,7 +157,8 @@ export function FileImport({ undos, only, location = "", onImported }) {
         setLayout(sheet); // a correction has left another column unread
       } else {
         setLayout(null);
-        await remember(sheet, ofRows);
+        const matches = sheet.new_matches.filter((one) => !waitsForImport(one));
+        await remember(matches, ofRows);
         const outcomes = await sendLines(sheet, { countedAt, onProgress });
         const needsTime = !countedAt && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
         // People may answer the next row before this preview has come.
@@ -226,6 +230,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
           await readFile(shown, { ...shown.query, confirmation: "given" });
         }
         const { sheet, countedAt } = shown;
+        await remember(sheet.new_matches.filter(waitsForImport), ofRows);
         return sendLines(sheet, { preview: shown.outcomes, countedAt, onProgress }).catch(explainRival);
       })
       .finally(onImported);

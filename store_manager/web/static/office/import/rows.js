@@ -169,9 +169,21 @@ export function Surprises({ sheet }) {
   return surprises.length > 0 && h("div", { class: "notice warn" }, listMessages("rows_surprising", surprises));
 }
 
+/** Count the rows that need only an answer, and no correction. @param {Sheet} sheet */
+function countWaitingRows({ items, wrong }) {
+  const open = new Set(items.filter((one) => one.status === "open").map((one) => one.row));
+  const rows = new Set(wrong.map((one) => rowOf(one.cell)).filter((row) => open.has(row)));
+  for (const { cell } of wrong.filter((one) => !QUESTIONS.includes(one.reason))) {
+    rows.delete(rowOf(cell));
+  }
+  return rows.size;
+}
+
 /** What the file is, and how many rows have each outcome. @param {{ sheet: Sheet, outcomes: Outcomes }} props */
 export function Summary({ sheet, outcomes }) {
-  const counts = Object.entries(countRows(sheet, outcomes)).filter(([, count]) => count > 0);
+  const { refused, ...others } = countRows(sheet, outcomes);
+  const waiting = countWaitingRows(sheet);
+  const counts = Object.entries({ ...others, waiting, refused: refused - waiting }).filter(([, count]) => count > 0);
   const unread = sheet.columns.filter((one) => !one.field).map(nameColumn);
   return [
     h("p", { class: "soft file-kind" }, [t(`kind_${sheet.kind}`), sheet.program].filter(Boolean).join(" · ")),
