@@ -115,7 +115,8 @@ def _has_amounts(header: HeaderRow, column: int) -> bool:
 def _choose_kind_with_quantity(layout: Layout, known: KnownProducts) -> kinds.Kind:
     """Return the kind of a file whose quantity may be a count, a delivery, a sale or a minimum order.
 
-    Only a list of new products is clear. Raises Question for any other file.
+    Only a list of new products is clear. Raises Question for any other file. So a catalogue whose import was
+    interrupted is asked about, because some of its products exist by then.
     """
     if "price" not in layout.fields:
         raise _kind_question(layout, [kinds.STOCK, kinds.DELIVERY])

@@ -47,7 +47,11 @@ class _Item:
 
 
 class HistoryReader(GoodsReader):
-    """Sales of the past. A row takes the time and the status that it lacks from the first row of its sale."""
+    """Sales of the past. A row takes the time and the status that it lacks from the first row of its sale.
+
+    Without a column of numbers, each row is a sale. A cancelled sale is skipped. A refunded one comes in with a return
+    at the same time, and a partial refund is one item, `Refund`.
+    """
 
     def __init__(self, source: Source) -> None:
         super().__init__(source)

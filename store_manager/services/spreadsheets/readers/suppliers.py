@@ -1,4 +1,7 @@
-"""Reads suppliers and their offers. A product has one supplier, so one of its offers is chosen."""
+"""Reads suppliers and their offers. A product has one supplier, so one of its offers is chosen.
+
+That is the offer of its present supplier, or else the cheapest.
+"""
 
 from collections.abc import Iterator
 from decimal import Decimal

@@ -28,7 +28,11 @@ def _read(row: Row, field: str) -> Decimal | None:
 
 
 class RowAmounts:
-    """Reads the amounts of the rows of one file, by what the names of its columns say."""
+    """Reads the amounts of the rows of one file, by what the names of its columns say.
+
+    The total of a row, such as `Net sales`, is its amount. A plain `Total` above price times quantity is not taken,
+    because it may include tax or other rows. Loyverse's taxes are taken off if the shop's prices include tax.
+    """
 
     def __init__(self, layout: Layout, target: Target) -> None:
         self._currency = target.currency
