@@ -22,6 +22,7 @@ insert, find, find_many, change = ROWS.insert, ROWS.find, ROWS.find_many, ROWS.c
 
 _AFTER = prepare(SupplierListing.objects.filter(scope=ALL, position__gt=param("after")).only(["position", "key"]))
 _LIST_MATCHES = prepare(SupplierMatch.objects.filter(supplier_id=param()))
+_FIND_MATCH = prepare(SupplierMatch.objects.filter(supplier_id=param(), identity=param()).only(["code"]))
 _SAVE_MATCH = prepare(SupplierMatch.objects.insert())
 _DELETE_MATCH = prepare(SupplierMatch.objects.filter(supplier_id=param(), identity=param()).delete())
 
@@ -43,11 +44,14 @@ def list_matches(supplier_id: UUID) -> list[SupplierMatch]:
 
 
 def save_match(match: SupplierMatch) -> None:
-    """Store a match, replacing the one with its code. Its nulls are written too, so that no former answer stays.
+    """Store a match, replacing the one with its code. Then its nulls are written too, so that no former answer stays.
 
-    Consistency: the write level. Idempotent. Partition: (supplier_id).
+    A new match writes no nulls: each would be a tombstone, and every import reads all matches of its supplier.
+
+    Consistency: the read level, then the write level. Idempotent. Partition: (supplier_id).
     """
-    nulls = {name: None for name in _SAVE_MATCH.names if getattr(match, name) is None}
+    replaces_one = bool(_FIND_MATCH.all(supplier_id=match.supplier_id, identity=match.identity))
+    nulls = {name: None for name in _SAVE_MATCH.names if replaces_one and getattr(match, name) is None}
     _SAVE_MATCH.run(match, **nulls)
 
 
