@@ -107,7 +107,8 @@ class SupplierMatch(StoreModel):
     product_id = writable(columns.UUID(), "The shop's product; null leaves the item out")
     accepted_cost = writable(
         UnitCost(),
-        "An unusual unit cost that is right. A cost above its half and below its double is not asked about",
+        "An unusual unit cost that is right. A cost above its half and below its double is not asked about, "
+        "unless it is at least as near to the cost of a whole pack",
         example="12.4875",
     )
     case_size = writable(

@@ -36,8 +36,9 @@ from store_manager.services.orders import imported_sales
 from store_manager.services.requests.idempotency_keys import DELIVERY_KEY
 from store_manager.services.shop import promotions, regions, shop
 from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.layout.fields import SKU_AND_NAME
 from store_manager.services.spreadsheets.layout.headers import original_headers
-from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS, STOCK
+from store_manager.services.spreadsheets.layout.kinds import COSTS, CUSTOMERS, DELIVERY, FROM_SUPPLIERS, STOCK
 from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.options import Check, Target
 from store_manager.services.spreadsheets.readers.known_costs import UNUSUAL_COST
@@ -164,7 +165,7 @@ def remember_columns(sheet: Sheet) -> None:
     names = sheet.layout.header.names
     assigned = {
         column: field
-        for column, field in sheet.layout.assigned.items()
+        for column, field in _assigned_for_all_servers(sheet).items()
         if field != "price" or not (sheet.kind.name in FROM_SUPPLIERS or _is_advised(sheet, column))
     }
     if names[0] != "@A":  # nothing tells one file without a header from another
@@ -187,7 +188,15 @@ def confirm_layout(sheet: Sheet) -> None:
     takes_advice = any(field == "price" and _is_advised(sheet, column) for column, field in layout.assigned.items())
     if layout.header.names[0] != "@A" and not takes_advice:
         _remember_codes(sheet)
-        column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, layout.assigned)
+        column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, _assigned_for_all_servers(sheet))
+
+
+def _assigned_for_all_servers(sheet: Sheet) -> dict[int, str]:
+    """Return the assigned fields to store. Version 1.4.0 does not know `SKU_AND_NAME`, so it gets `sku` instead."""
+    assigned = dict(sheet.layout.assigned)
+    if SKU_AND_NAME in assigned.values() and not upgrades.TO_1_5.is_finished():
+        return {column: "sku" if field == SKU_AND_NAME else field for column, field in assigned.items()}
+    return assigned
 
 
 def _remember_codes(sheet: Sheet) -> None:
@@ -259,7 +268,9 @@ def _derive_key_from_lines(sheet: Sheet, reference: str, headers: list[BatchLine
     """
     is_booked_once = sheet.kind.name in (DELIVERY, STOCK) or sheet.has_credit
     undone_count = len(headers) - len(_collect_standing_ids(headers))
-    return _hash(sheet.digest, normalize_code(reference), undone_count if is_booked_once else len(headers))
+    # Version 1.4.0 left out a customer with a wrong optional cell: it had this digest, but other pieces.
+    digest = f"{sheet.digest} incomplete" if sheet.kind.name == CUSTOMERS and sheet.incomplete else sheet.digest
+    return _hash(digest, normalize_code(reference), undone_count if is_booked_once else len(headers))
 
 
 def _find_shared_key(sheet: Sheet, reference: str, headers: list[BatchLine], read_lines: ReadLines) -> str | None:

@@ -8,6 +8,7 @@ import pytest
 
 from store_manager.app import create_app
 from store_manager.cli.spreadsheets import import_questions
+from store_manager.dao import suppliers as supplier_rows
 from store_manager.http import access
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import column_choices
@@ -130,6 +131,38 @@ def test_an_accepted_cost_is_known_until_another_one_is_accepted(berries, script
     assert asked(berries, "0.41 1.21 5.30") == "1.21"
     client.delete("/supplier-matches", query_string={"supplier": berries.supplier, "code": berries.supplier_sku})
     assert asked(berries, "0.41 5.30") == "5.30"
+
+
+def test_an_accepted_cost_does_not_hide_a_pack_that_is_billed_as_a_piece(berries, script, asked, client):
+    assert client.patch(f"/products/{berries.product_id}", json={"pack_size": 4}).status_code == 200
+    script(delivery(berries, "2.63"), "--supplier", berries.supplier, "--accept-cost", "2")
+    assert asked(berries, "2.50 2.63 3.50 3.60 4.84 5.10") == "3.60 4.84 5.10"
+    script(delivery(berries, "4.84"), "--supplier", berries.supplier, "--accept-cost", "2")
+    assert asked(berries, "4.84") == ""
+
+
+def test_an_answer_for_a_row_without_a_name_keeps_the_name_of_its_item(berries, script, post):
+    code, supplier = new_key(), ("--supplier", berries.supplier)
+    named = f"Supplier SKU,Description,Delivered,Unit cost¶{code},Punnet,7,1.21"
+    script(named, *supplier, "--match", f"2={berries.sku}")
+    script(f"Supplier SKU,Delivered,Unit cost¶{code},7,2.63", *supplier, "--accept-cost", "2")
+    [other_item] = post(named.replace("Punnet", new_key()), supplier=berries.supplier)["items"]
+    assert other_item["reason"] == "no_such_product"
+
+
+def test_only_a_changed_match_writes_nulls(cola, client, monkeypatch):
+    statement, nulls = type(supplier_rows._SAVE_MATCH), []
+    run = statement.run
+
+    def spy(self, *rows, **values):
+        if self is supplier_rows._SAVE_MATCH:
+            nulls.append(bool(values))
+        return run(self, *rows, **values)
+
+    monkeypatch.setattr(statement, "run", spy)
+    for _ in range(2):
+        client.put("/supplier-matches", json={"supplier": cola.supplier, "code": "AC-7"})
+    assert nulls == [False, True]
 
 
 def test_an_accepted_cost_brings_no_new_question_for_a_product_without_a_cost(script, asked):

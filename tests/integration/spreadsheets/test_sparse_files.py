@@ -5,6 +5,9 @@ from decimal import Decimal
 import pytest
 
 from store_manager.app import create_app
+from store_manager.services.batches import column_choices
+from store_manager.services.spreadsheets.readers import rows as read_rows
+from store_manager.services.system import upgrades
 from tests.support.shop.shops import find_product, new_key
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -75,6 +78,17 @@ def test_a_wrong_address_keeps_out_a_customer_who_could_come_in_twice_or_has_no_
     assert customers("name") == [[f"Bo {family}"], [f"Cy {family}"]]
 
 
+def test_a_file_whose_customer_was_left_out_by_1_4_can_be_imported_again(command, family, customers, monkeypatch):
+    content = f"Name,Email,Store credit¶Anna {family},none,¶Bo {family},{family}@example.com,10.37"
+    with monkeypatch.context() as older:
+        older.setattr(read_rows, "_OPTIONAL_OF_CUSTOMER", frozenset())
+        command("import", "--yes", content=content, status=1)
+    assert customers("name") == [[f"Bo {family}"]]
+    assert "Done: 1 new, 1 unchanged" in command("import", "--yes", content=content, status=1)
+    assert "2 rows imported before" in command("import", "--yes", content=content, status=1)
+    assert customers("name") == [[f"Anna {family}"], [f"Bo {family}"]]
+
+
 def test_customers_need_no_column_of_contacts_once_the_kind_is_given(command, post, family, customers):
     content = f"Name,Street,City¶Anna {family},1 Main St,Rome"
     assert post(content)["reason"] == "no_header"
@@ -103,3 +117,10 @@ def test_one_column_is_the_sku_and_the_name_of_new_products(command, post, clien
     command("import", "--yes", content=f"ITEM #,{price_header}¶{wall},371.13¶{base},410¶4.00638E+12,5", status=1)
     products = [find_product(sku) for sku in (wall, base)]
     assert [(one.name, one.price) for one in products] == [("Wall cabinet", Decimal("371.13")), (base, 410)]
+
+
+def test_an_unfinished_upgrade_remembers_only_fields_that_1_4_knows(command, monkeypatch):
+    monkeypatch.setattr(type(upgrades.TO_1_5), "is_finished", lambda upgrade: upgrade is not upgrades.TO_1_5)
+    header, sku = new_key(), new_key()
+    command("import", "--yes", "--column", f"{header}=sku_and_name", content=f"{header},Price¶{sku},360.37")
+    assert (find_product(sku).name, column_choices.recall([header, "Price"])) == (sku, {0: "sku"})

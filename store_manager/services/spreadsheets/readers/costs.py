@@ -126,7 +126,7 @@ class SupplierReader(GoodsReader):
         | the goods are free, or the cost is plausible           | nothing                                     |
         | all costs are accepted                                 | the note `cost_accepted`                    |
         | the user accepts the cost of this row                  | that note, and the cost is remembered       |
-        | it is near the cost that was accepted for its item     | the note `near_accepted_cost`               |
+        | the cost that was accepted for its item covers it      | the note `near_accepted_cost`               |
         | otherwise                                              | open, with the case sizes that would fit    |
 
         If strawberries cost 1.20 and 2.60 was accepted, the costs 0.61 to 5.19 pass. Only an answer moves the accepted
@@ -148,7 +148,7 @@ class SupplierReader(GoodsReader):
         elif row.number in self.hints.accepted_costs:
             row.notes.append(Fault("cost_accepted"))
             self.matcher.learn_cost(row, cost)
-        elif accepted_cost and known_costs.is_near(cost, accepted_cost):
+        elif accepted_cost and known_costs.is_covered(cost, accepted_cost, product, self.target):
             row.notes.append(Fault("near_accepted_cost"))
         else:
             row.report(_cost_field_of(row), self._explain(question, row, cost, accepted_cost))

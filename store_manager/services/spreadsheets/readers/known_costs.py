@@ -42,7 +42,7 @@ def find_question(cost: Decimal, product: Product, target: Target, language: str
         if _is_above_price(cost, product):
             return Fault(UNUSUAL_COST, sentence="cost_above_price", name=product.name)
         return None
-    if any(is_near(cost, known_cost) for known_cost in known_costs):
+    if any(_is_near(cost, known_cost) for known_cost in known_costs):
         return None
     return Fault(
         UNUSUAL_COST,
@@ -64,9 +64,26 @@ def list_exact_multiples(billed_cost: Decimal, product: Product, target: Target)
     return [int(multiple) for multiple in multiples if multiple <= MAX_CASE_SIZE and multiple % 1 == 0]
 
 
-def is_near(cost: Decimal, known_cost: Decimal) -> bool:
+def _is_near(cost: Decimal, known_cost: Decimal) -> bool:
     """Tell whether a cost is more than half of a known one, and less than its double."""
     return known_cost / FACTOR < cost < known_cost * FACTOR
+
+
+def is_covered(cost: Decimal, accepted_cost: Decimal, product: Product, target: Target) -> bool:
+    """Tell whether a cost is near the accepted one, and nearer to it than to the known cost of a whole pack.
+
+    If a punnet costs 1.20, comes in packs of 4, and 2.60 was accepted, 2.70 is covered. 4.60 is probably a pack.
+    """
+    if cost == accepted_cost:
+        return True
+    has_packs = (product.pack_size or 1) > 1 and not product.unit
+    pack_costs = [known * product.pack_size for known in _list_visible_costs(product, target)] if has_packs else []
+    may_be_pack = any(_ratio_of(cost, pack_cost) <= _ratio_of(cost, accepted_cost) for pack_cost in pack_costs)
+    return _is_near(cost, accepted_cost) and not may_be_pack
+
+
+def _ratio_of(one: Decimal, other: Decimal) -> Decimal:
+    return max(one, other) / min(one, other)
 
 
 def _is_above_price(cost: Decimal, product: Product) -> bool:

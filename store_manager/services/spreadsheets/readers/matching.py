@@ -372,6 +372,8 @@ class Matcher:
         }
         matches = self._matches_of(supplier)
         old = matches.get(normalize_code(code))
+        if old and _is_about(old, row):  # they still tell it from another item with its code
+            values |= {"name": values["name"] or old.name, "barcode": values["barcode"] or old.barcode}
         if normalize_code(code) and not (old and all(getattr(old, name) == value for name, value in values.items())):
             matches[normalize_code(code)] = SupplierMatch(**values)
             if supplier:
