@@ -8,6 +8,15 @@ other=http://127.0.0.1:$other_port
 export no_proxy="${no_proxy:+$no_proxy,}127.0.0.1" # curl would ask a proxy otherwise
 lab="store-manager lab --name store-3"      # the nodes of `make run NODES=3`
 eval "$($lab settings)"                     # and how they are reached
+scripts=$PWD/docs/labs
+
+show() { # [--via NODE] CALL: runs a cqlengine call, and prints its CQL, the nodes that answered, and its result
+    python "$scripts/show.py" "$@"
+}
+
+copies() { # PRODUCT...: prints which nodes have each product in their own files
+    python "$scripts/ask_nodes.py" copies "$@"
+}
 
 call() { # METHOD PATH [BODY]: calls the store and prints the answer
     curl -sS -X "$1" "$store$2" ${3:+-H 'Content-Type: application/json' -d "$3"}
@@ -32,6 +41,14 @@ new_product() { # NAME: creates a product, of which there are ten, and prints it
     echo "$id"
 }
 
+fixed_products() { # NAME...: creates these products unless they exist, and prints their ids. A name always gets the same id
+    local name
+    for name in "$@"; do
+        curl -sS "$store/products" -H "Idempotency-Key: lab-$name" -H 'Content-Type: application/json' \
+            -d "{\"name\": \"$name\", \"sku\": \"lab-$name\", \"price\": \"1.00\"}" | pick 'answer["product_id"]'
+    done
+}
+
 new_products() { # COUNT: creates as many products, and prints their ids
     local number
     for number in $(seq "$1"); do new_product lamp; done
@@ -42,12 +59,26 @@ read_each() { # STORE PRODUCT...: reads each product, and counts how the calls e
     for product in "${@:2}"; do status GET "$1/products/$product"; done | sort | uniq -c
 }
 
-buy_ten() { # STORE PRODUCT: orders ten of a product, and prints how the call ended
+buy() { # STORE PRODUCT QUANTITY: orders so many of a product, and prints how the call ended
     local user
     user=$(call GET '/users?limit=1' | pick 'answer["users"][0]["user_id"]')
     status POST "$1/orders" -H 'Content-Type: application/json' \
-        -d "{\"user_id\": \"$user\", \"items\": [{\"product_id\": \"$2\", \"quantity\": 10}]}"
+        -d "{\"user_id\": \"$user\", \"items\": [{\"product_id\": \"$2\", \"quantity\": $3}]}"
 }
+
+buy_ten() { # STORE PRODUCT: orders ten of a product, and prints how the call ended
+    buy "$1" "$2" 10
+}
+
+order_during() ( # PRODUCT COMMAND...: orders one unit each second until the command has ended, and counts the orders
+    accepted=0 failed=0
+    "${@:2}" &
+    while kill -0 $! 2>/dev/null; do
+        if [ "$(buy "$store" "$1" 1)" = 201 ]; then accepted=$((accepted + 1)); else failed=$((failed + 1)); fi
+        sleep 1
+    done
+    wait $! && echo "$accepted orders accepted, $failed failed"
+)
 
 trace() { # PRODUCT LEVEL: reads a product at a consistency level, and tells which replicas were asked
     call GET "/cluster/trace/$1?level=$2"
@@ -77,8 +108,8 @@ wait_until() { # COMMAND, as one word: repeats it each second until it succeeds
     until eval "$1" >/dev/null 2>&1; do sleep 1; done
 }
 
-is_down() { # NODE: succeeds when the other nodes take it for dead
-    store-manager cluster status | grep "DN.*127.0.0.$1"
+is_down() { # NODE: succeeds when all other nodes take it for dead
+    python "$scripts/ask_nodes.py" is-down "$1"
 }
 
 all_up() { # succeeds when every node answers the store
@@ -95,15 +126,24 @@ wait_for_replay() { # until every node has replayed its own hints. An expired hi
     wait_until "((SECONDS > $end)) || store-manager cluster healing --json | pick \"$is_done or exit(1)\""
 }
 
-ask_alone() { # NODE PRODUCT: kills the two other nodes, reads the stock of a product at ONE, and starts them again
+alone() { # NODE COMMAND...: stops the two other nodes, runs the command, and starts them again
     local node others
     others=$(seq 3 | grep -v "$1")
-    for node in $others; do $lab kill "$node"; done
-    wait_until "status GET $store/stocks/$2 -H 'Consistency-Level: ONE' | grep 200"
-    status GET "$store/stocks/$2" -H 'Consistency-Level: ONE'
-    curl -sS "$store/stocks/$2" -H 'Consistency-Level: ONE' | pick 'answer["quantity"]'
+    for node in $others; do $lab stop "$node"; done
+    for node in $others; do wait_until "is_down $node"; done
+    "${@:2}"
     for node in $others; do $lab start "$node"; done
     wait_until all_up
+}
+
+read_stock() { # PRODUCT: asks the store for a stock at ONE, and prints how the call ended and the quantity
+    wait_until "status GET $store/stocks/$1 -H 'Consistency-Level: ONE' | grep 200"
+    status GET "$store/stocks/$1" -H 'Consistency-Level: ONE'
+    curl -sS "$store/stocks/$1" -H 'Consistency-Level: ONE' | pick 'answer["quantity"]'
+}
+
+ask_alone() { # NODE PRODUCT: reads the stock of a product while only this node is up
+    alone "$1" read_stock "$2"
 }
 
 start_afresh() { # once Ctrl-C has ended the store: ends what a lab has left in this shell, and removes the nodes' data

@@ -1,15 +1,19 @@
-"""The labs, worked through to the letter: every command of their pages is run, and prints what the pages say."""
+"""The labs, worked through to the letter: every command of their pages is run, and prints what the pages say.
+
+The English pages are run. Each French page must have exactly the same commands and outputs.
+"""
 
 from __future__ import annotations
 
 import os
+import re
 import signal
 import socket
 import subprocess
 import sys
 import time
 import urllib.request
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -17,29 +21,56 @@ from typing import TYPE_CHECKING
 import pytest
 
 from store_manager.hosting.lab import network_partitions
-from tests.support.documents import find_unsaid, read_blocks
+from tests.support.documents import Block, find_unsaid, read_blocks
 from tests.support.hosting import cluster_commands
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from tests.support.documents import Block
-
 ROOT = Path(__file__).parents[2]
-PAGES = sorted((ROOT / "docs" / "labs" / "en").glob("[1-9]*.md"))
+LABS = ROOT / "docs" / "labs"
+NETWORK = "127.0.41"
+"""The pages have the addresses of `make run`, which a developer's own store may be using."""
+
 ENDED = "-- the block has ended --"
-OPEN_S, STEP_S = 360, 240
+OPEN_S, LAB_S, VERB_S = 600, 900, 240
+
+pytestmark = pytest.mark.timeout(OPEN_S + LAB_S + VERB_S)
+
+OTHER_COMMANDS = [
+    Block("sh", "lamp=$(fixed_products lamp)\ntoken_of $lamp\nreplicas_of $lamp\ncount_asked $lamp ALL\n"),
+    Block("text", "key 0x… has the token -2416874347163489704\n127.0.0.3 then 127.0.0.1 then 127.0.0.2\n3\n"),
+    Block("sh", "products=$(new_products 2)\nread_each $store $products\nask_alone 3 $(new_product lamp)\n"),
+    Block("text", "2 200\n200, possibly stale\n10\n"),
+    Block("sh", """show "Stock.objects.filter(product_id='$lamp').update(on_hand=3)"\nshow 'Stok.objects'\n"""),
+    Block("text", "result WriteRefused: …\nresult NameError: name 'Stok' is not defined\n"),
+]
+"""What prepare.sh offers and no page shows, and two mistakes of a learner."""
 
 
 @pytest.fixture(scope="module")
-def terminal(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, str]]:
-    """What the learner's second terminal has in its environment, while the first one runs the store."""
+def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The folder of the nodes' data, which every fresh start uses again."""
     home = tmp_path_factory.mktemp("labs")
     jars = ROOT / ".lab" / "jars"
     jars.mkdir(parents=True, exist_ok=True)
     (home / "jars").symlink_to(jars)
+    return home
+
+
+@pytest.fixture(scope="module")
+def terminal(home: Path) -> Iterator[dict[str, str]]:
+    """The second terminal for all labs but the first."""
+    with running_store(home) as environment:
+        yield environment
+        break_nodes(environment)
+
+
+@contextmanager
+def running_store(home: Path) -> Iterator[dict[str, str]]:
+    """Yield the environment of the learner's second terminal, while the first one runs the store. Then start afresh."""
     port, other_port = free_ports(2)
-    own = os.environ | {"LAB_HOME": str(home), "HTTP_PORT": str(port)}
+    own = os.environ | {"LAB_HOME": str(home), "LAB_NETWORK": NETWORK, "HTTP_PORT": str(port)}
     own.pop("CASSANDRA_HOSTS", None)
     store = f"http://127.0.0.1:{port}"
     log = (home / "store.log").open("w", encoding="utf-8")
@@ -53,15 +84,18 @@ def terminal(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, str
     try:
         wait_until_open(store, running, home / "store.log")
         yield own | {"store": store, "other_port": str(other_port)}
-        break_nodes(own)
     finally:
         running.send_signal(signal.SIGTERM)
         running.wait(60)
         log.close()
+        start_afresh(home, own)
+
+
+def start_afresh(home: Path, environment: dict[str, str]) -> None:
     removed = subprocess.run(
         ["bash", "-eu", "-o", "pipefail", "-c", ". docs/labs/prepare.sh\nstart_afresh --yes"],
         cwd=ROOT,
-        env=own,
+        env=environment,
         check=True,
         capture_output=True,
         text=True,
@@ -78,7 +112,7 @@ def break_nodes(environment: dict[str, str]) -> None:
 
 def lab(verb: str, environment: dict[str, str], *, check: bool) -> None:
     command = [sys.executable, "-c", cluster_commands.SCRIPT, "lab", "--name", "store-3", *verb.split()]
-    subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, check=check, timeout=STEP_S)
+    subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, check=check, timeout=VERB_S)
 
 
 def free_ports(count: int) -> list[int]:
@@ -103,20 +137,53 @@ def wait_until_open(store: str, running: subprocess.Popen[bytes], log: Path) -> 
             return
 
 
-@pytest.mark.parametrize("page", PAGES, ids=[page.stem for page in PAGES])
-def test_whoever_works_through_a_lab_sees_what_its_page_says(page: Path, terminal: dict[str, str]) -> None:
-    if "split-brain" in page.stem and (lack := network_partitions.missing_requirement()):
+def test_a_row_is_on_three_of_four_nodes_after_lab_1(home: Path) -> None:
+    with running_store(home) as terminal:
+        check(read_lab(1), terminal)
+
+
+def test_the_commands_that_no_page_shows_work_too(terminal: dict[str, str]) -> None:
+    check(OTHER_COMMANDS, terminal)
+
+
+@pytest.mark.parametrize("number", range(2, 8))
+def test_whoever_works_through_a_lab_sees_what_its_page_says(number: int, terminal: dict[str, str]) -> None:
+    blocks = read_lab(number)
+    if any("$lab cut" in block.text for block in blocks) and (lack := network_partitions.missing_requirement()):
         pytest.skip(f"a cluster can't be cut in two here: {lack}")
-    blocks = [*read_blocks(page), None]
-    steps = [(step, then) for step, then in pairwise(blocks) if step and step.kind == "sh"]
+    check(blocks, terminal)
+
+
+def test_the_stock_counts_every_order_that_lab_8_places_during_the_join(terminal: dict[str, str]) -> None:
+    printed = check(read_lab(8), terminal)
+    [accepted] = re.findall(r"(\d+) orders accepted", printed)
+    assert int(accepted) > 1
+    assert re.findall(r"reserved=(\d+)", printed) == [accepted]
+
+
+def read_lab(number: int) -> list[Block]:
+    """Return the commands and outputs of a lab, which must be the same in both languages."""
+    [english], [french] = (list((LABS / language).glob(f"{number}-*.md")) for language in ("en", "fr"))
+    assert read_blocks(french) == read_blocks(english)
+    return read_blocks(english)
+
+
+def check(blocks: list[Block], terminal: dict[str, str]) -> str:
+    """Run the commands, require the output that follows each of them, and return all that they printed."""
+    moved = [Block(block.kind, block.text.replace("127.0.0.", f"{NETWORK}.")) for block in blocks]
+    steps = [(step, then) for step, then in pairwise([*moved, None]) if step and step.kind == "sh"]
     try:
         told = work_through([step for step, _ in steps], terminal)
-    finally:
+    except BaseException:
         mend(terminal)
-    for (step, then), printed in zip(steps, told, strict=False):
-        if then and then.kind == "text":
-            unsaid = find_unsaid(then.text, printed)
-            assert unsaid is None, f"{step.text}\nprinted\n{printed}\nwithout\n{unsaid}"
+        raise
+    faults = [
+        f"{step.text}\nprinted\n{printed}\nwithout\n{unsaid}"
+        for (step, then), printed in zip(steps, told[:-1], strict=True)
+        if then and then.kind == "text" and (unsaid := find_unsaid(then.text, printed)) is not None
+    ]
+    assert not faults, "\n\n".join(faults)
+    return "".join(told)
 
 
 def mend(terminal: dict[str, str]) -> None:
@@ -139,7 +206,7 @@ def work_through(steps: list[Block], terminal: dict[str, str]) -> list[str]:
         start_new_session=True,
     )
     try:
-        told, complaints = shell.communicate(timeout=STEP_S)
+        told, complaints = shell.communicate(timeout=LAB_S)
     finally:
         with suppress(ProcessLookupError):
             os.killpg(shell.pid, signal.SIGKILL)  # what a lab that failed has left in the background

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import re
 import socket
 import subprocess
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from cassandra.metadata import Murmur3Token
 
+from store_manager.services.requests.idempotency_keys import derive_id
 from tests.support.documents import find_unsaid, read_blocks
 
 LABS = Path(__file__).parents[3] / "docs" / "labs"
 ENGLISH, FRENCH = (sorted((LABS / language).glob("[1-9]*.md")) for language in ("en", "fr"))
+SHOW = re.compile(r'\bshow (?:--via \d )?"')
 
 
 def test_there_are_eight_labs_in_each_language() -> None:
@@ -35,6 +40,24 @@ def test_each_lab_predicts_observes_and_explains(page: Path) -> None:
     first, last = ("## Predict", "## Explain") if page.parent.name == "en" else ("## Prédire", "## Expliquer")
     assert (headings[0], headings[-1]) == (first, last)
     assert any("bserve" in heading for heading in headings)
+
+
+@pytest.mark.parametrize("page", ENGLISH, ids=[page.stem for page in ENGLISH])
+def test_each_lab_shows_a_call_its_cql_and_the_nodes_that_answered(page: Path) -> None:
+    shown = [(step, then) for step, then in pairwise(read_blocks(page)) if SHOW.search(step.text)]
+    assert shown
+    for step, then in shown:
+        labels = re.findall(r"^(CQL|level|coordinator|answered|result) ", then.text, re.MULTILINE)
+        assert labels == ["CQL", "level", "coordinator", "answered", "result"] * len(SHOW.findall(step.text))
+        assert re.search(r"^answered +127\.0\.0\.\d", then.text, re.MULTILINE)
+
+
+def test_the_tokens_of_lab_1_are_those_of_its_products() -> None:
+    tables = "".join(block.text for block in read_blocks(ENGLISH[0]))
+    tokens = dict(re.findall(r"^([a-z]+) +(-?\d+) ", tables, re.MULTILINE))
+    assert len(tokens) == 6
+    for name, token in tokens.items():
+        assert Murmur3Token.from_key(derive_id("POST /products", f"lab-{name}").bytes).value == int(token)
 
 
 def test_a_second_store_whose_port_is_taken_is_not_waited_for() -> None:
