@@ -500,7 +500,7 @@ their own format.
   and `-`.
 
 **Was anything changed?** Perhaps, after `OUTCOME_UNKNOWN`, `INTERNAL_ERROR` and `SCHEMA_BEHIND`: send the request again
-with the same `Idempotency-Key`, or read the resource. After any other error, nothing was.
+with the same `Idempotency-Key`, or read the resource. After any other error, the shop's data are unchanged.
 
 | code | status | what to do |
 |---|---|---|"""
