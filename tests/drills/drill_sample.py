@@ -2,16 +2,21 @@
 
 from collections import Counter
 from datetime import UTC
+from decimal import Decimal
 
 import pytest
 
+from store_manager import clocks
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import suppliers as supplier_rows
+from store_manager.database import context
 from store_manager.errors import Conflict
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.money import points
 from store_manager.services.purchasing import queries, transit
+from store_manager.services.reports import roll_forward
+from store_manager.services.reports.sales import DayRange
 from store_manager.services.samples import catalogue, full_shop
 from store_manager.services.shop import promotions, shop
 from store_manager.services.stock import balances
@@ -22,9 +27,22 @@ from tests.support.shop import shops
 TABLES = (*backups.SOURCES, "shop_versions")
 
 
+def check_the_books():
+    """All stock is brought in before the first sale, with its value. Nothing is sold ahead or found."""
+    today = clocks.now().date()
+    first_sale = min(order.head.created_at for page in scanned_rows.scan_orders() for order in page.items).date()
+    for start in (today, first_sale):
+        with context.deadline(120):
+            figures, rest = roll_forward.sum_stocks(DayRange(start, today, UTC), None, None, by_event=True)
+        assert rest is None
+        assert figures.amounts["opening"] >= figures.amounts["closing"] > 0
+        assert not any(figures.amounts[name] for name in ("surpluses", "sold_ahead", "losses", "revaluations"))
+        assert not any(figures.unknown_units.values())
+
+
 def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, settings, cassandra):
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
-        real = shops.new_product(1)
+        real = shops.new_product(1, cost=Decimal(1))
         with pytest.raises(Conflict, match="its own settings, products or orders"):
             list(full_shop.load("CAD", UTC))
         assert shop.read().version == 0
@@ -51,6 +69,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         assert all(points.read_value(order.head.user_id) > 0 for order in orders if order.head.user_id)
         assert not any(one.categories or one.families for one in shop.read().promotions)
         assert audits.find_wrong() == []
+        check_the_books()
 
         shop.change({"loyalty": None})
         promotions.delete(shop.read().promotions[0].promotion_id)
@@ -72,6 +91,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         assert [till.location for till in shop.read().tills] == ["main", "laval", "quebec"]
         assert sum(transit.count_incoming("laval").values()) == 66
         assert audits.find_wrong() == []
+        check_the_books()
 
         before = backups.dump(database, own, TABLES)
         assert "exist already" in backups.run(own, "sample", "--full", "--chain")

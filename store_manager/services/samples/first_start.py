@@ -19,6 +19,7 @@ from store_manager.services.upkeep import currency_changes
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
+    from datetime import datetime
 
     from store_manager.models.products import Product
     from store_manager.models.users import User
@@ -26,10 +27,13 @@ if TYPE_CHECKING:
 USER = {"name": "John Roe", "email": "jr@example.ca"}
 
 
-def load(currency: str) -> Iterator[str]:
-    """Create the sample data, and yield a line after each step; after an interruption, run it again."""
+def load(currency: str, load_one: Callable[..., tuple[Product, bool]] | None = None) -> Iterator[str]:
+    """Create the sample data, and yield a line after each step; after an interruption, run it again.
+
+    `load_one` takes the place of `load_product`.
+    """
     for values, quantity in PRODUCTS:
-        product, is_new = load_product(values, quantity, currency)
+        product, is_new = (load_one or load_product)(values, quantity, currency)
         yield f"product {product.sku}, {quantity} in stock" if is_new else f"product {product.sku}: exists already"
     currency_changes.convert_samples()  # the owner may have chosen another currency meanwhile
     _, is_new = load_user(USER)
@@ -44,13 +48,15 @@ def load_user(values: dict[str, str]) -> tuple[User, bool]:
     return users.create(values, _key_for(EXAMPLE_USER_ID, users.USERS.rows.find) if values == USER else None), True
 
 
-def load_product(values: dict[str, Any], quantity: int | None, currency: str) -> tuple[Product, bool]:
+def load_product(
+    values: dict[str, Any], quantity: int | None, currency: str, counted_at: datetime | None = None
+) -> tuple[Product, bool]:
     """Create and count a product, unless that is done. Return it, and whether this call has counted it."""
     found = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
     product = found[0] if found else _create_product(values, currency)
     if quantity is None or balances.find(product.product_id) is not None:
         return product, False
-    balances.count(product.product_id, quantity, None)
+    balances.count(product.product_id, quantity, None, counted_at=counted_at)
     return product, True
 
 

@@ -11,7 +11,7 @@ from datetime import timedelta
 from decimal import Decimal
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -33,6 +33,7 @@ from store_manager.services.requests.idempotency_keys import IdempotencyKey, der
 from store_manager.services.samples import first_start, offers, supply
 from store_manager.services.samples.catalogue import CUSTOMERS, PACK, PACK_BASE, Article, list_articles
 from store_manager.services.shop import presets, shop
+from store_manager.services.stock import balances
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
@@ -102,25 +103,25 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     allows_offers_and_purchases = upgrades.TO_1_1.is_finished()
     allows_packs_and_accounts = upgrades.TO_1_2.is_finished()
     yield _set_up_shop(currency)
-    yield from first_start.load(currency)
-    _stock_electronics(currency)
+    opened_at = clocks.now() - timedelta(days=DAYS + 1)  # the stock is counted before the first sale
+    yield from first_start.load(currency, partial(_load_electronics, counted_at=opened_at))
     articles = list_articles()
     planned = plan_sales(articles)
     sold = sum((Counter(sale.units) for sale in planned), Counter[str]())
     found: dict[str, Product] = {}
     for start in range(0, len(articles), AT_ONCE):
-        loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
+        loads = (partial(_load_article, one, sold, currency, opened_at) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
     if allows_packs_and_accounts:
         pack = Article(PACK | {"pack_of": found[PACK_BASE].product_id}, None)
-        found[PACK["sku"]] = _load_article(pack, sold, currency)
+        found[PACK["sku"]] = _load_article(pack, sold, currency, opened_at)
     yield f"catalogue of {len(found) + len(PRODUCTS)} products"
     customers = [first_start.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"
     now = clocks.now()
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
     if allows_offers_and_purchases and not _has_own_data(found):
-        yield offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
+        yield offers.switch_on(found, currency, opened_at)
         if allows_packs_and_accounts:
             accounts.set_terms(customers[-1], TRADE_LIMIT)
             users.change(customers[-1], dict(TRADE_ADDRESS), None)
@@ -128,7 +129,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         yield from offers.add_tiers(found, (customers[3], customers[-1]), now)
     if is_chain:
         at_branches = plan_branch_sales(planned)
-        yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
+        yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found, opened_at)
         yield supply.send_transfer(found, currency)
         planned += at_branches
     if allows_offers_and_purchases:
@@ -196,12 +197,21 @@ def _set_up_shop(currency: str) -> str:
     return f"shop {SETTINGS['name']}, with the taxes of Quebec and one till"
 
 
-def _stock_electronics(currency: str) -> None:
-    """Give the untouched products of a first start one category and a cost, as the others have."""
-    for sku, cost in FIRST_PRODUCTS.items():
-        for product in filter(is_untouched, products.find_page(limit=1, cursor=None, sku=sku).items):
-            values = {"category": "Electronics", "cost": round_amount(Decimal(cost), currency)}
-            products.change(product.product_id, values, product.version)
+def _load_electronics(
+    values: dict[str, Any], quantity: int, currency: str, counted_at: datetime
+) -> tuple[Product, bool]:
+    """Load a product of a first start. If it is untouched, give it one category and a cost, as the others have.
+
+    Units that a first start has counted keep their date, and get their value by a revaluation.
+    """
+    product, _ = first_start.load_product(values, None, currency)
+    if is_untouched(product):
+        cost = round_amount(Decimal(FIRST_PRODUCTS[product.sku]), currency)
+        stock = balances.find(product.product_id)
+        if stock and stock.on_hand and stock.value is None and upgrades.TO_1_1.is_finished():
+            balances.revalue(product.product_id, balances.Revaluation(cost))
+        products.change(product.product_id, {"category": "Electronics", "cost": cost}, product.version)
+    return first_start.load_product(values, quantity, currency, counted_at)
 
 
 def _has_own_data(sample_skus: Iterable[str] = ()) -> bool:
@@ -211,13 +221,13 @@ def _has_own_data(sample_skus: Iterable[str] = ()) -> bool:
     return any(map(products.is_on_sale, own_products)) or any(page.items for page in scanned_rows.scan_orders())
 
 
-def _load_article(article: Article, sold: Counter[str], currency: str) -> Product:
+def _load_article(article: Article, sold: Counter[str], currency: str, counted_at: datetime) -> Product:
     values = {
         name: round_amount(value, currency) if isinstance(value, Decimal) else value
         for name, value in article.values.items()
     }
     first_count = None if article.stock is None else article.stock + sold[str(values["sku"])]
-    return first_start.load_product(values, first_count, currency)[0]
+    return first_start.load_product(values, first_count, currency, counted_at)[0]
 
 
 def _book(

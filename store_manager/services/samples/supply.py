@@ -25,6 +25,7 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
+    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.consignments import Consignment
@@ -53,14 +54,19 @@ def order_goods(found: Mapping[str, Product], currency: str) -> str:
     return f"{len(names)} suppliers, and an open purchase order with {SUPPLIER['name']}"
 
 
-def open_branches(first_counts: Mapping[str, Mapping[str, int]], found: Mapping[str, Product]) -> str:
+def open_branches(
+    first_counts: Mapping[str, Mapping[str, int]], found: Mapping[str, Product], counted_at: datetime
+) -> str:
     """Add the other shops, each with a till and its first counts by SKU."""
     for location, details in BRANCHES.items():
         if shop.read(serial=True).find_location(location) is None:
             locations.create({"location": location, **details})
         if shop.read().location_of_till(location) != location:
             shop.update(partial(_add_till, location))
-        counts = [partial(_count_once, found[sku], units, location) for sku, units in first_counts[location].items()]
+        counts = [
+            partial(_count_once, found[sku], units, location, counted_at)
+            for sku, units in first_counts[location].items()
+        ]
         for start in range(0, len(counts), COUNTS_AT_ONCE):
             parallel.run(*counts[start : start + COUNTS_AT_ONCE], pool="sample")
     return f"shops {' and '.join(one['name'] for one in BRANCHES.values())}, each with a till and stock"
@@ -79,9 +85,9 @@ def _add_till(location: str, before: Shop) -> Shop:
     return replace(before, tills=(*before.tills, till))
 
 
-def _count_once(product: Product, units: int, location: str) -> None:
+def _count_once(product: Product, units: int, location: str, counted_at: datetime) -> None:
     if balances.find(product.product_id, location) is None:
-        balances.count(product.product_id, units, None, location=location)
+        balances.count(product.product_id, units, None, location=location, counted_at=counted_at)
 
 
 def _items_of(units: Mapping[str, int], found: Mapping[str, Product]) -> list[Item]:

@@ -203,8 +203,11 @@ def count(
     location: str = MAIN,
     *,
     allow_short: bool = False,
+    counted_at: datetime | None = None,
 ) -> tuple[Stock, bool]:
     """Set the units on hand if the stock still has this version; None accepts any.
+
+    `counted_at` (naive UTC) is for a first count. It dates the count, and does not add what has moved since.
 
     Returns the stock, and whether this was its first count. Raises `ReferenceInvalid`, `CountBelowReserved`,
     `VersionStale`; with an idempotency key also `KeyReused`.
@@ -216,7 +219,12 @@ def count(
     first_outcome = _find_first_outcome(place, key)
     if first_outcome is None:
         operation = Operation(
-            Action.COUNT, uuid4(), quantity, max_short=max_short_of(allow_short=allow_short), expected_version=version
+            Action.COUNT,
+            uuid4(),
+            quantity,
+            max_short=max_short_of(allow_short=allow_short),
+            expected_version=version,
+            happened_at=counted_at,
         )
         done = _change_on_hand(place, _with_key(operation, key))
         if done is not None:

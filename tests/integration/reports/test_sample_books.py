@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.services.samples import full_shop
+from store_manager.services.samples import first_start, full_shop
 from tests.support.hledger import hledger
 from tests.support.shop.stock_api import Stockroom
 
@@ -14,6 +14,7 @@ pytestmark = pytest.mark.one_location
 
 def test_the_samples_result_is_below_its_revenue_and_hledger_agrees(app, today, monkeypatch):
     monkeypatch.setattr(full_shop, "DAYS", 1)
+    list(first_start.load("CAD"))
     list(full_shop.load("CAD", UTC))
     api, days = Stockroom(app), f"from={today - timedelta(days=90)}&to={today + timedelta(days=1)}"
     assert len(api.get("/users?customer_group=trade")["users"]) >= 2
@@ -21,6 +22,10 @@ def test_the_samples_result_is_below_its_revenue_and_hledger_agrees(app, today, 
     page = api.get(f"/journal/period?{days}")
     assert 0 < Decimal(page["result"]) < Decimal(page["revenue"]) < Decimal(page["initial_stock"])
     assert (page["surpluses"], page["revaluations"]) == ("0.00", "0.00")
+    moved = api.get(f"/stocks/reports/roll-forward?from={today}&to={today}&dates=event")
+    assert Decimal(moved["opening"]) > 0
+    assert (moved["surpluses"], moved["sold_ahead"], moved["revaluations"]) == ("0.00", "0.00", "0.00")
+    assert not {name: units for name, units in moved.items() if name.endswith("unknown_units") and units}
 
     journal = api.request("GET", f"/journal/export?layout=hledger&{days}&include=stock").data
     balances = hledger(journal, "balancesheetequity")
