@@ -52,7 +52,7 @@ def test_an_invoice_that_a_colleague_has_booked_since_its_preview_is_not_booked_
         "/batches/adjustments", {"reference": f"Acme & Co № {invoice.number} ({clocks.now().year})", "lines": [line]}
     )
     page.click("Import the invoice")
-    page.see("Another delivery has this reference.")
+    page.see("Another delivery has this reference.", "name the same supplier")
     assert on_hand(site, mug) == 10
 
 

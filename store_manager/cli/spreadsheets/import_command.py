@@ -190,7 +190,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     options["is_unattended"], options["is_confirmed"] = yes and not undo, False
     counted_at = None if yes else clocks.now()  # the shop goes on selling while the command waits for answers
     with connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
-        reference = imports.reference_of(sheet, file.name)
+        reference = _reference_of(sheet, file)
         if undo:
             _undo(reference, shown, file.name)
             return
@@ -280,6 +280,13 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
 
 def _target_of(settings: Settings) -> Target:
     return imports.target_of(settings, check_line, read_lines, may=lambda _: True)
+
+
+def _reference_of(sheet: Sheet, file: Path) -> str:
+    try:
+        return imports.reference_of(sheet, file.name)
+    except SpreadsheetUnreadable as error:
+        raise click.ClickException(f"{error.message} Give it with --reference.") from error
 
 
 def _plan(sheet: Sheet, reference: str) -> Plan:

@@ -308,7 +308,10 @@ def _refuse_second_delivery(sheet: Sheet, reference: str) -> None:
     if sheet.layout.invoice:
         advice = "To book it in another way, undo that first. To correct its costs, say that its goods arrived."
         raise ReferenceTaken(f"This invoice was booked as “{reference}”. {advice}")
-    advice = "Undo that one first, or give this one another reference."
+    advice = (
+        "If this is the same delivery, name the same supplier as before. "
+        "Otherwise undo that one first, or give this one another reference."
+    )
     raise ReferenceTaken(f"Another delivery was booked as “{reference}”. {advice}")
 
 

@@ -103,6 +103,17 @@ def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_p
     assert [balances.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 3]
 
 
+def test_a_delivery_that_comes_again_without_its_supplier_asks_for_the_supplier(run: Any, tmp_path: Path) -> None:
+    mouse, lamp, file = shops.new_product(5), shops.new_product(), tmp_path / "delivery.csv"
+    file.write_text(f"sku;supplier sku;qty\n{mouse.sku};;30\n;{shops.new_key()};2\n")
+    verb = ("import", str(file), "--as", "delivery", "--reference", shops.new_key(), "--yes")
+    supplier = ("--supplier", shops.new_key())
+    assert run(*verb, *supplier, "--match", f"3={lamp.sku}").exit_code == 0
+    assert "name the same supplier" in run(*verb).stderr
+    assert run(*verb, *supplier).exit_code == 0
+    assert balances.get(mouse.product_id).on_hand == 35
+
+
 def test_an_interrupted_import_goes_on(run: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(imports, "MAX_LINES", 2)
     monkeypatch.setattr("store_manager.services.spreadsheets.sending.PATIENCE_S", 0)
@@ -148,7 +159,8 @@ def test_a_file_that_can_t_be_read_is_refused_in_one_sentence(run: Any, tmp_path
     file.write_text("sku;qty\nA;1\n")
     refusal = run("import", str(file)).stderr
     assert all(text in refusal for text in ("Say what the file is.", "(--as stock)", "(--as delivery)"))
-    assert "Give the delivery a reference" in run("import", str(file), "--as", "delivery").stderr
+    refusal = run("import", str(file), "--as", "delivery").stderr
+    assert all(text in refusal for text in ("Give the delivery a reference", "--reference"))
     assert "HEADER=FIELD" in run("import", str(file), "--column", "Article=nothing").stderr
     assert run("import").exit_code == 2
 
