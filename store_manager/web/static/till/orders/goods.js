@@ -40,7 +40,7 @@ import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { RefundMethod } from "./refund-method.js";
-import { summaryOf, usePayback } from "./steps.js";
+import { RestockField, summaryOf, usePayback } from "./steps.js";
 import { chosenUnits, contentsOf, namedLine, UnitFields, withOpenPacks } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -271,7 +271,7 @@ export function Exchange({ till, order, onEnd }) {
       },
       h("h3", null, t("comes_back")),
       h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true }),
-      h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
+      h(RestockField, { form }),
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
       h(Rewards, { till, cart }),
@@ -359,7 +359,7 @@ export function UnlistedReturn({ till }) {
               drawCart(till, cart, "scan_returned"),
               h(Rewards, { till, cart }),
               till.may("list_users") && h("div", { class: "buttons" }, customerButton),
-              h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
+              h(RestockField, { form }),
               h(Field, {
                 name: "method",
                 label: t("refund_method"),

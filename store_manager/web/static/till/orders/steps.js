@@ -165,6 +165,12 @@ export function HandOver({ order, asksForNote, finish, onCancel }) {
   );
 }
 
+/** @param {{ form: { values: Values } }} props */
+export function RestockField({ form }) {
+  const hint = form.values.restock ? undefined : t("restock_hint");
+  return h(Field, { name: "restock", label: t("restock"), kind: "checkbox", hint });
+}
+
 /** @param {StepProps} props */
 export function Return({ order, till, location, finish, onCancel }) {
   const form = useForm({ restock: true, method: "" });
@@ -192,7 +198,7 @@ export function Return({ order, till, location, finish, onCancel }) {
       summary: payback.notice,
     },
     h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true }),
-    h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
+    h(RestockField, { form }),
     h(RefundMethod, { order, form }),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
   );
