@@ -17,16 +17,16 @@ import pytest
 
 from benchmarks import checkouts
 from benchmarks.histories.invoicers import ADDRESS
-from store_manager.hosting.node import jars
 from tests.support.browser.browsers import start_chrome
 from tests.support.browser.page_driver import Visitor
 from tests.support.browser.till_driver import open_counter, pay, scan, wait_until_installed
 from tests.support.hosting.cluster_commands import ROOT
-from tests.support.hosting.grown_shop import NAME, PORT, Computer, Server, opened, timed
+from tests.support.hosting.grown_shop import NAME, PORT, Computer, Server, fetch_jars_of, opened, timed
 from tests.support.hosting.namespaces import HERE, Machine, shop_network
 from tests.support.servers.mail_servers import SENDER, mail_server
 from tests.support.servers.printers import Printer
 
+FIRST_VERSION = "0146a8d1"
 URL, UNITS = f"https://{NAME}:{PORT}", 1000
 pytestmark = [
     pytest.mark.three_machines,
@@ -63,7 +63,7 @@ def resolve():
 class Scene:
     def __init__(self, folder, stack):
         self.folder, self.stack, self.selling, self.tablet_sales = folder, stack, ExitStack(), 0
-        self.shop = stack.enter_context(opened(self.buy(21, source=checkouts.find("0146a8d1"))))
+        self.shop = stack.enter_context(opened(self.buy(21, source=checkouts.find(FIRST_VERSION))))
         stack.enter_context(self.selling)
         self.inbox, self.printer = stack.enter_context(mail_server(host=HERE)), stack.enter_context(Printer(HERE))
 
@@ -110,7 +110,7 @@ class Scene:
 @pytest.fixture(scope="module")
 def scene(tmp_path_factory):
     folder = tmp_path_factory.mktemp("machines")
-    jars.fetch(ROOT / ".lab" / "jars")  # the shop's network has no way out
+    fetch_jars_of(checkouts.find(FIRST_VERSION))  # the shop's network has no way out
     with pytest.MonkeyPatch.context() as patch, shop_network(folder), ExitStack() as stack:
         for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
             patch.delenv(name)
