@@ -70,6 +70,8 @@ def run(call: str) -> str:
     except LWTException as error:
         found = {column: value for column, value in error.existing.items() if column != "[applied]"}
         return f"LWTException: not applied, found {describe_columns(found)}"
+    except SyntaxError:
+        return "SyntaxError: write a call in Python, not CQL, such as Product.objects.only(['name']).limit(3)"
     except Exception as error:  # noqa: BLE001 - a call that fails is a result, too
         return f"{type(error).__name__}: {error}".removesuffix(": ")
 

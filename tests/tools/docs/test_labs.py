@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import runpy
 import socket
 import subprocess
 from itertools import pairwise
@@ -84,3 +85,9 @@ def test_a_second_store_whose_port_is_taken_is_not_waited_for() -> None:
 )
 def test_what_a_page_says_is_found_in_its_place(said: str, told: str, unsaid: str | None) -> None:
     assert find_unsaid(said, told) == unsaid
+
+
+def test_a_student_who_types_cql_is_told_to_write_python() -> None:
+    run = runpy.run_path(str(LABS / "show.py"))["run"]
+    assert run("SELECT name FROM products").startswith("SyntaxError: write a call in Python, not CQL, such as Product")
+    assert run("Prodcut.objects.all()") == "NameError: name 'Prodcut' is not defined"
