@@ -21,7 +21,8 @@ from tests.support.browser.browsers import start_chrome
 from tests.support.browser.page_driver import Visitor
 from tests.support.browser.till_driver import open_counter, pay, scan, wait_until_installed
 from tests.support.hosting.cluster_commands import ROOT
-from tests.support.hosting.grown_shop import NAME, PORT, Computer, Server, fetch_jars_of, opened, timed
+from tests.support.hosting.grown_shop import NAME, PORT, Computer, Server, opened, timed
+from tests.support.hosting.locked_jars import fetch_jars_of
 from tests.support.hosting.namespaces import HERE, Machine, shop_network
 from tests.support.servers.mail_servers import SENDER, mail_server
 from tests.support.servers.printers import Printer
@@ -110,7 +111,8 @@ class Scene:
 @pytest.fixture(scope="module")
 def scene(tmp_path_factory):
     folder = tmp_path_factory.mktemp("machines")
-    fetch_jars_of(checkouts.find(FIRST_VERSION))  # the shop's network has no way out
+    fetch_jars_of(ROOT)  # the shop's network has no way out
+    fetch_jars_of(checkouts.find(FIRST_VERSION))
     with pytest.MonkeyPatch.context() as patch, shop_network(folder), ExitStack() as stack:
         for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
             patch.delenv(name)

@@ -14,8 +14,8 @@ import urllib.request
 from pathlib import Path
 
 from store_manager import vendor
-from store_manager.hosting.node import jars
 from tests.support.hosting.cluster_commands import ROOT
+from tests.support.hosting.locked_jars import fetch_jars_of
 
 CACHE = Path("/var/cache/store-manager-test-host")
 RELEASE = "6ec018a6"
@@ -23,7 +23,6 @@ PACKAGES = ("systemd", "systemd-sysv", "dbus", "sudo", "ca-certificates", "git",
 """A server's minimum, and those of the manual's packages that the store itself needs."""
 
 ORIGIN, DOWNLOADS = "/srv/store-manager", "/srv/downloads"
-JARS_LOCK = "store_manager/hosting/node/jars.lock"
 
 CONFIGURATION = {
     "etc/hostname": "shop\n",
@@ -61,8 +60,7 @@ def publish(root, commit=None):
     shutil.copytree(_provide_wheels(origin / "requirements-run.lock"), downloads / "wheels", dirs_exist_ok=True)
     shutil.copytree(_provide_npm_archives(), downloads / "npm", dirs_exist_ok=True)
     (downloads / "jars").mkdir(exist_ok=True)
-    locked = [jars.Jar.parse(line) for line in (origin / JARS_LOCK).read_text().splitlines() if line[0] != "#"]
-    for jar in jars.fetch(ROOT / ".lab/jars", locked):
+    for jar in fetch_jars_of(origin):
         shutil.copyfile(jar, downloads / "jars" / jar.name)
 
 

@@ -9,7 +9,6 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
-from dataclasses import replace
 from random import Random
 
 import orjson
@@ -21,8 +20,8 @@ from benchmarks.histories.clients import Client, NoAnswerError, parse_reply, sen
 from benchmarks.histories.final_states import read_final_state
 from benchmarks.histories.histories import Journal, Outcome, read_history
 from benchmarks.histories.shoppers import create_shop
-from store_manager.hosting.node import jars, releases
 from tests.support.hosting.cluster_commands import ROOT, SCRIPT
+from tests.support.hosting.locked_jars import fetch_jars_of
 from tests.support.waiting import eventually
 
 NAME, PORT = f"shop-{os.getpid()}.local", 5400 + 2 * (os.getpid() % 100)
@@ -34,13 +33,6 @@ SHORT_LIVED_JAVA = {"JDK_JAVA_OPTIONS": "-XX:TieredStopAtLevel=1"}
 """In its first minutes, a node would spend half of its processor time in the optimizing compiler."""
 
 
-def fetch_jars_of(source):
-    """Download today's jars, and those of another version. A machine lacks the network, or the settings for it."""
-    [lock_file] = (source / "store_manager").rglob("jars.lock")
-    jars.fetch(ROOT / ".lab" / "jars")
-    jars.fetch(ROOT / ".lab" / "jars", jars.read_lock_file(replace(releases.DEFAULT, lock_file=lock_file)))
-
-
 class Computer:
     """A machine at an address of loopback. `prefix` runs its commands elsewhere, such as in a namespace."""
 
@@ -49,6 +41,7 @@ class Computer:
         self.log, self.process = folder.with_suffix(".log"), None
         (folder / ".lab").mkdir(parents=True, exist_ok=True)
         if not (folder / ".lab" / "jars").exists():
+            fetch_jars_of(ROOT)
             fetch_jars_of(source)
             (folder / ".lab" / "jars").symlink_to(ROOT / ".lab" / "jars")
         self.environment = {name: os.environ[name] for name in KEPT_VARIABLES if name in os.environ} | SHORT_LIVED_JAVA
