@@ -15,7 +15,7 @@ from store_manager import logs
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.maintenance.cluster import management
-from store_manager.maintenance.cluster.management import STORAGE, Endpoint
+from store_manager.maintenance.cluster.management import Endpoint
 from store_manager.models import Product
 from store_manager.services.ring.topology import read_ring
 from store_manager.settings import load
@@ -23,27 +23,7 @@ from store_manager.settings import load
 if TYPE_CHECKING:
     from uuid import UUID
 
-    from store_manager.maintenance.cluster.management import Management
-
-# ruff: noqa: SLF001 - the store itself needs none of these operations, so `Management` has no methods for them
-
 TABLE = Product.column_family_name(include_keyspace=False)
-
-
-def flush(node: Management, keyspace: str) -> None:
-    """Let a node write the products that it has only in memory to its files."""
-    node._call(STORAGE, "forceKeyspaceFlush", (keyspace, "String"), ([TABLE], "String[]"))
-
-
-def has_row(node: Management, keyspace: str, product_id: UUID) -> bool:
-    """Tell whether one of a node's own data files has this product."""
-    table = f"org.apache.cassandra.db:type=Tables,keyspace={keyspace},table={TABLE}"
-    return len(node._call(table, "getSSTablesForKey", (str(product_id), "String"))) > 0
-
-
-def list_dead(node: Management) -> set[str]:
-    """Return the addresses of the nodes that this node takes for dead."""
-    return {str(address) for address in node._read(STORAGE, "UnreachableNodes")}
 
 
 @click.group(help=__doc__)
@@ -64,10 +44,10 @@ def copies(product_ids: tuple[UUID, ...]) -> None:
     tokens = {product_id: ring.locate(product_id.bytes).token for product_id in product_ids}
     with management.connect([Endpoint.parse(host) for host in settings.cassandra_jmx_hosts]) as nodes:
         for node in nodes:
-            flush(node, keyspace)
+            node.flush(keyspace, TABLE)
         print_row("product", "token", [f"node {number}" for number in range(1, len(nodes) + 1)])
         for product_id in sorted(tokens, key=tokens.__getitem__):
-            cells = ["yes" if has_row(node, keyspace, product_id) else "-" for node in nodes]
+            cells = ["yes" if node.has_partition(keyspace, TABLE, str(product_id)) else "-" for node in nodes]
             print_row(names.get(product_id, "unknown"), str(tokens[product_id]), cells)
 
 
@@ -89,7 +69,7 @@ def is_down(number: int) -> None:
         for node in nodes:
             observer = addresses[node.endpoint]
             expected = set(addresses.values()) - {suspect} if observer == suspect else {suspect}
-            if alive := expected - list_dead(node):
+            if alive := expected - node.list_unreachable():
                 raise SystemExit(f"{observer} still takes {', '.join(sorted(alive))} for alive")
 
 

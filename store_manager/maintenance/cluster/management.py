@@ -164,6 +164,19 @@ class Management:
         """Take a snapshot of keyspaces in the node's data directories."""
         self._call(STORAGE, "takeSnapshot", (name, "String"), ({}, "Map"), (list(keyspaces), "String[]"))
 
+    def flush(self, keyspace: str, table: str) -> None:
+        """Let the node write the rows of a table that it has only in memory to its data files."""
+        self._call(STORAGE, "forceKeyspaceFlush", (keyspace, "String"), ([table], "String[]"))
+
+    def has_partition(self, keyspace: str, table: str, key: str) -> bool:
+        """Tell whether one of the node's own data files has this partition. Call `flush` first."""
+        bean = f"org.apache.cassandra.db:type=Tables,keyspace={keyspace},table={table}"
+        return len(self._call(bean, "getSSTablesForKey", (key, "String"))) > 0
+
+    def list_unreachable(self) -> set[str]:
+        """Return the addresses of the nodes that this node takes for dead."""
+        return {str(address) for address in self._read(STORAGE, "UnreachableNodes")}
+
     def enable_hints(self, *, enabled: bool) -> None:
         """Let the node store hints for nodes that are down, or not, until it restarts."""
         value = _java("java.lang.Boolean")(enabled)
