@@ -27,13 +27,13 @@ if TYPE_CHECKING:
 USER = {"name": "John Roe", "email": "jr@example.ca"}
 
 
-def load(currency: str, load_one: Callable[..., tuple[Product, bool]] | None = None) -> Iterator[str]:
+def load(currency: str, counted_at: datetime | None = None) -> Iterator[str]:
     """Create the sample data, and yield a line after each step; after an interruption, run it again.
 
-    `load_one` takes the place of `load_product`.
+    The stock is counted at `counted_at`, by default now.
     """
     for values, quantity in PRODUCTS:
-        product, is_new = (load_one or load_product)(values, quantity, currency)
+        product, is_new = load_product(values, quantity, currency, counted_at)
         yield f"product {product.sku}, {quantity} in stock" if is_new else f"product {product.sku}: exists already"
     currency_changes.convert_samples()  # the owner may have chosen another currency meanwhile
     _, is_new = load_user(USER)

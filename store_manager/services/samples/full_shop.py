@@ -11,7 +11,7 @@ from datetime import timedelta
 from decimal import Decimal
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -104,7 +104,8 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     allows_packs_and_accounts = upgrades.TO_1_2.is_finished()
     yield _set_up_shop(currency)
     opened_at = clocks.now() - timedelta(days=DAYS + 1)  # the stock is counted before the first sale
-    yield from first_start.load(currency, partial(_load_electronics, counted_at=opened_at))
+    _prepare_electronics(currency)
+    yield from first_start.load(currency, opened_at)
     articles = list_articles()
     planned = plan_sales(articles)
     sold = sum((Counter(sale.units) for sale in planned), Counter[str]())
@@ -197,21 +198,20 @@ def _set_up_shop(currency: str) -> str:
     return f"shop {SETTINGS['name']}, with the taxes of Quebec and one till"
 
 
-def _load_electronics(
-    values: dict[str, Any], quantity: int, currency: str, counted_at: datetime
-) -> tuple[Product, bool]:
-    """Load a product of a first start. If it is untouched, give it one category and a cost, as the others have.
+def _prepare_electronics(currency: str) -> None:
+    """Create the products of a first start. Give each untouched one a category and a cost, as the others have.
 
     Units that a first start has counted keep their date, and get their value by a revaluation.
     """
-    product, _ = first_start.load_product(values, None, currency)
-    if is_untouched(product):
+    for values, _ in PRODUCTS:
+        product, _ = first_start.load_product(values, None, currency)
+        if not is_untouched(product):
+            continue
         cost = round_amount(Decimal(FIRST_PRODUCTS[product.sku]), currency)
         stock = balances.find(product.product_id)
         if stock and stock.on_hand and stock.value is None and upgrades.TO_1_1.is_finished():
             balances.revalue(product.product_id, balances.Revaluation(cost))
         products.change(product.product_id, {"category": "Electronics", "cost": cost}, product.version)
-    return first_start.load_product(values, quantity, currency, counted_at)
 
 
 def _has_own_data(sample_skus: Iterable[str] = ()) -> bool:
