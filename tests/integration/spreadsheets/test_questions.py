@@ -368,3 +368,8 @@ def test_an_invoice_with_a_large_scan_is_read_and_names_an_unknown_barcode_as_it
     [item] = post(invoice)["items"]
     assert (item["code"], item["message"]) == ("8720182200001", "The shop has no product “8720182200001”")
     assert item["message"] in command("import", "--yes", content=invoice.decode(), status=1)
+
+
+def test_the_api_tells_a_wrong_cell_from_a_question(berries, post):
+    sheet = post(delivery(berries, "29.05", "1.19", "dear"), supplier=berries.supplier)
+    assert [(one["cell"][1:], one["is_question"]) for one in sheet["wrong"]] == [("2", True), ("4", False)]

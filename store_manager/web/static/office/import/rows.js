@@ -19,15 +19,6 @@ import { countRows, MAX_SHOWN_ROWS } from "./batches.js";
 const t = texts("import");
 
 const MAX_VALUE_LENGTH = 60;
-/** The list of the items has these, with a button for the answer. */
-const QUESTIONS = [
-  "no_such_product",
-  "several_products",
-  "doubtful_product",
-  "no_case_size",
-  "no_unit",
-  "unusual_cost",
-];
 const AMOUNTS = ["price", "sale_price", "cost", "purchase_cost", "store_credit", "credit_limit", "value"];
 const BY_LOCATION = ["other_stocks", "prices", "reorder_points", "reorder_targets"];
 
@@ -170,10 +161,9 @@ export function Surprises({ sheet }) {
 }
 
 /** Count the rows that need only an answer, and no correction. @param {Sheet} sheet */
-function countWaitingRows({ items, wrong }) {
-  const open = new Set(items.filter((one) => one.status === "open").map((one) => one.row));
-  const rows = new Set(wrong.map((one) => rowOf(one.cell)).filter((row) => open.has(row)));
-  for (const { cell } of wrong.filter((one) => !QUESTIONS.includes(one.reason))) {
+function countWaitingRows({ wrong }) {
+  const rows = new Set(wrong.filter((one) => one.refuses_row).map((one) => rowOf(one.cell)));
+  for (const { cell } of wrong.filter((one) => !one.is_question)) {
     rows.delete(rowOf(cell));
   }
   return rows.size;
@@ -230,9 +220,7 @@ export function Rows({ sheet, outcomes, isDone, onAnswer }) {
   const leaveOut = isDone ? undefined : (/** @type {number} */ row) => button("leave_row_out", row, { product: null });
   const { created = 0, changed = 0, refused = 0 } = outcomes.counts;
   const asked = new Set(sheet.items.filter((one) => one.status === "open").map((one) => `${one.row} ${one.message}`));
-  const cells = sheet.wrong.filter(
-    (one) => !asked.has(`${rowOf(one.cell)} ${one.message}`) || !QUESTIONS.includes(one.reason),
-  );
+  const cells = sheet.wrong.filter((one) => !asked.has(`${rowOf(one.cell)} ${one.message}`) || !one.is_question);
   const wrong = [
     ...first(cells).map(({ cell, message, refuses_row }) => [
       cell,
