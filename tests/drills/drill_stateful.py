@@ -125,7 +125,7 @@ def forget_points(*refund, money_by_kind=money_taken.money_by_kind):
             10**6,
             "a balance can be spent|points have become|went onto a gift card|has paid for a gift card",
         ),
-        (promotion_lines, "list_flags", [], "an order costs less than a manager approved"),
+        (promotion_lines, "list_flags", [], "a claim has no flag|an order costs less than a manager approved"),
         (approvals, "require_unchanged", None, "than a manager approved"),
         (transfers, "require_operation", None, "goods were called back without a manager"),
         (purchase_orders, "require_operation", None, "other units came than a manager ordered"),
