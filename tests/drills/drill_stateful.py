@@ -154,6 +154,7 @@ def test_the_clerk_finds_a_guard_that_was_removed(module, name, result, finding,
 
 @pytest.mark.parametrize("seed", range(2, 30))
 def test_the_books_of_many_products_close_after_every_action(database, settings, seed):
+    reset(database)  # the reports would read the transfers and orders of all earlier cases
     [client] = sign_in(create_app(settings, database), "Ada")
     with chain_of_shops():
         keeper = books.Keeper(client, Random(seed))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from store_manager.dao import stocks as stock_rows
@@ -14,7 +15,9 @@ from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
-    from store_manager.models.stocks import MovementColumns, Stock, StockPlace
+    from collections.abc import Iterable
+
+    from store_manager.models.stocks import LedgerMovement, MovementColumns, Stock, StockMovement, StockPlace
 
 MOVEMENTS_READ = 100
 
@@ -34,15 +37,27 @@ def find(place: StockPlace, head: Stock | None) -> Lot | None:
 
 
 def _find_own(head: Stock) -> Lot | None:
-    """Add up what has left an empty stock since units last came: a single gram is worth too little to tell."""
     if head.value is None:
         return None
     if head.on_hand:
         return Lot(head.on_hand, head.value)
-    movements = stock_rows.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
-    ids, left = {one.movement_id for one in movements}, Lot()
+    return sum_last_outflows(stock_rows.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ))
+
+
+def sum_last_outflows(
+    newest_first: Iterable[StockMovement | LedgerMovement], later_costs: Iterable[CostAdjustment] = ()
+) -> Lot | None:
+    """Add up what has left an empty stock since units last came: a single gram is worth too little to tell.
+
+    `later_costs` are the cost adjustments that were booked after all these movements.
+    """
+    ids = set()
+    left = Lot()
     adjustments = defaultdict[int, list[CostAdjustment]](list)
-    for one in movements:
+    for cost in later_costs:
+        adjustments[cost.version].append(cost)
+    for one in islice(newest_first, MOVEMENTS_READ):
+        ids.add(one.movement_id)
         for cost in map(CostAdjustment._make, one.late_costs):
             adjustments[cost.version].append(cost)
         is_ignored = not one.delta and (one.late_costs or not one.value_delta)

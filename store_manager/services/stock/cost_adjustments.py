@@ -258,15 +258,22 @@ class _WindowReader:
         """Return the window of the stock that has the cause, then those of the others, all from the same time on.
 
         A window may have to begin earlier. Goods may have left another stock in that time, so all are then read again.
+        The others begin earlier by the clocks' skew. What they sent in that time needs its arrival in the first window.
         """
         since = cause.created_at
         while True:
             own = self.read(stock, since, cause.sequence)
-            others_since = min(since, _start_of(own)) - clocks.USUAL_SKEW
+            own_since = min(since, _start_of(own))
+            others_since = own_since - clocks.USUAL_SKEW
             windows = [own, *(self.read(other, others_since, None) for other in others)]
-            since = min(_start_of(window) for window in windows if window.movements)
-            if since >= others_since:
+            dispatched_at = [at for window in windows for at in self._list_dispatch_times(window)]
+            since = min(dispatched_at + [_start_of(window) for window in windows if window.movements])
+            if since >= others_since and all(at >= own_since for at in dispatched_at):
                 return windows
+
+    def _list_dispatch_times(self, window: Window) -> list[datetime]:
+        sent = (booked.movement for booked in window.movements if booked.movement.reason == Action.SEND)
+        return [movement.created_at for movement in sent if self.is_transfer(movement.consignment_id)]
 
     def read(self, stock: Stock, since: datetime, cause: int | None) -> Window:
         """Return the window of one stock, as `replay_windows.read` does."""

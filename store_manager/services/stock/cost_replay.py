@@ -120,6 +120,15 @@ class Window:
     start: Lot
     movements: list[Booked]
     end: Lot = field(default_factory=Lot)
+    former_average: Lot = field(default_factory=Lot)
+    """Some units with their value at the average that the stock had before it was empty, if the window needs that."""
+
+    @property
+    def needs_former_average(self) -> bool:
+        """Whether it starts empty, and has units that were reversed. Others may have come at their average."""
+        if self.start.units or self.start.value is None:
+            return False
+        return any(one.movement.delta > 0 and not one.standing_units for one in self.movements)
 
     @property
     def has_lost_its_value(self) -> bool:
@@ -459,7 +468,7 @@ class Replay:
         sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
         if not sources or not any(one.has_changed_since(found.movement.created_at) for one in earlier):
             return came.value
-        stocks = (window.start, *(one.after for one in sources))
+        stocks = (window.former_average, window.start, *(one.after for one in sources))
         averages = [stock for stock in stocks if stock.units and stock.value is not None]
         return averages[-1].part(came.units).value if averages else None
 

@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import dataclass, field
 from heapq import merge
-from itertools import islice
+from itertools import chain, islice
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from store_manager.models.stocks import Action, MovementReason
 from store_manager.money import ZERO
-from store_manager.services.stock import flows
+from store_manager.services.stock import averages, flows
 from store_manager.services.stock.cost_replay import Booked, Window
 from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
@@ -143,15 +143,16 @@ def read(
     then has the versions 2 to 5, even if `since` is the time of version 5.
     """
     walk = _WalkBack(stock, cause)
-    for movement in newest_first:
+    unread = iter(newest_first)
+    for movement in unread:
         if movement.created_at < since and walk.may_stop_at(movement):
-            break
+            return walk.to_window(older=chain([movement], unread))
         has_transfer = movement.consignment_id and is_transfer(movement.consignment_id)
         booked = walk.step_over(movement, transfer_ids=[movement.consignment_id] if has_transfer else [])
         booked.is_of_1_4 = movement.created_at <= upgraded_at
         if _reverses_inflow(booked, is_in_reach):
             walk.start_search(booked, upgraded_at)
-    return walk.to_window()
+    return walk.to_window(older=())
 
 
 def _reverses_inflow(booked: Booked, is_in_reach: Callable[[StockMovement | LedgerMovement], bool]) -> bool:
@@ -210,13 +211,17 @@ class _WalkBack:
         search = _Search(undo, Lot(-units, value), upgraded_at)
         self._searches.insert(0, search)  # the earlier undo had the first choice
 
-    def to_window(self) -> Window:
-        """Return the movements so far, oldest first, with the stock before them."""
+    def to_window(self, older: Iterable[StockMovement | LedgerMovement]) -> Window:
+        """Return the movements so far, oldest first, with the stock before them. The `older` ones are newest first."""
         units, value = self._as_corrected
         may_be_unknown = self._is_value_unknown or self._was_value_forgotten
         if may_be_unknown and not value:
             value = None
-        return Window(self._stock, Lot(units, value), self._newest_first[::-1])
+        window = Window(self._stock, Lot(units, value), self._newest_first[::-1])
+        if window.needs_former_average:
+            later_costs = chain.from_iterable(self._adjustments_by_version.values())
+            window.former_average = averages.sum_last_outflows(older, later_costs) or Lot()
+        return window
 
     def _take_off_booked(self, movement: StockMovement | LedgerMovement) -> None:
         """Go back to the stock as it was booked before a movement."""

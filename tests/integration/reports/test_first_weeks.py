@@ -228,6 +228,19 @@ def test_units_that_came_at_the_average_of_an_undone_delivery_get_the_cost_of_th
     assert shop.page() == {"purchases": 8, "closing_stock": 8}
 
 
+@pytest.mark.parametrize("cost", [None, "1.00"])
+def test_units_that_came_at_the_average_of_an_undone_delivery_get_the_last_one_before_it(shop, cost):
+    shop.create_product(cost=cost)
+    correct_cost = buy(shop, 3, "7.00")
+    shop.sell(3)
+    shop.travel.by(hours=1)
+    never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    shop.api.adjust(shop.item, 2, reason="RECEIVED")
+    correct_cost("4.00")
+    undo(shop, never_came)
+    assert shop.page() == {"revenue": 30, "cost_of_sales": 12, "result": 18, "purchases": 20, "closing_stock": 8}
+
+
 @pytest.mark.parametrize("sold", [1, 3], ids=["into a stock", "into an empty stock"])
 def test_a_return_without_a_receipt_follows_a_corrected_cost_also_in_the_margins(shop, sold):
     shop.create_product()

@@ -93,6 +93,26 @@ def test_a_retry_finishes_freight_that_died_while_it_reached_goods_in_transit(sh
     assert books(shop, order, on_its_way) == {"purchases": 60, "closing": 60}
 
 
+def test_a_replay_that_changes_a_dispatch_of_the_other_shop_changes_its_arrival_too(shop, travel):
+    at_north = shop.buy(10, 4, location="north")
+    transfer(shop, shop.units(5), source="north", to="main").sent().post("arrivals", shop.units(5))
+    travel.by(seconds=1)
+    at_main = shop.buy(10, 4)
+    with patch.object(cost_adjustments, "propagate"):  # another server is still at it
+        at_north.post("freight", freight=20)
+    at_main.post("freight", freight=1)
+    assert [held(shop.product_id, name) for name in ("main", "north")] == [(15, "71.00"), (5, "30.00")]
+    assert books(shop, at_north, at_main) == {"purchases": 101, "closing": 101}
+
+
+def test_freight_reaches_goods_that_a_server_with_a_slow_clock_has_sent(shop, travel):
+    order = shop.buy(10, 4)
+    with travel.by(minutes=-1):
+        transfer(shop, shop.units(5)).sent().post("arrivals", shop.units(5))
+    order.post("freight", freight=20)
+    assert [held(shop.product_id, name) for name in ("main", "north")] == [(5, "30.00")] * 2
+
+
 def test_freight_that_is_always_billed_after_the_next_delivery_reads_only_its_own_time(shop, travel, monkeypatch):
     monkeypatch.setattr(replay_windows, "MAX_MOVEMENTS", 12)
     first = order = shop.buy(10, 4)
