@@ -1,4 +1,4 @@
-"""Orders stay right under random wishes, crashes and a restore. `make drill DRILLS=stateful` plays more seeds."""
+"""Orders stay right under random wishes, crashes and a restore. The drill `stateful_orders` plays more seeds."""
 
 import pytest
 

@@ -15,7 +15,7 @@ To add an endpoint:
   text in the area `refusals`.
 - If the role `clerk` may call it, a test fails until a scheme of `clerk` uses it, or `MOVES_NOTHING` lists it.
 
-`make drill DRILLS=stateful` runs longer, and `ARGS="-k shelves"` or `"-k orders"` chooses a part. Races and faults
+The drills `stateful`, `stateful_clerk`, `stateful_books` and `stateful_orders` run longer. Races and faults
 belong to `make chaos`.
 """
 

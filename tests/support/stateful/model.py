@@ -500,8 +500,11 @@ class Shop:
             for product_id, sold in self.stock_units_of(body["items"]).items():
                 stock = self.stock(product_id, order.location)
                 if stock.standing_counts:
+                    count = stock.standing_counts[0]
+                    count.is_relied_on = True
+                    is_loss_in_the_past = count.delta < 0 and not stock.recounts  # such as before a delivery
+                    stock.is_value_predicted &= not is_loss_in_the_past
                     stock.correct(sold)
-                    stock.standing_counts[0].is_relied_on = True
         self.require_stock(order, body)
         self.hand_over(order, {"allow_short": True})
         self.print_receipt(body, money)
