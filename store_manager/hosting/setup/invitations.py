@@ -136,9 +136,10 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
         raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then join again.")
     systemd.stop(Path.cwd())
     joining.check(settings, machine_files.HOME.path.resolve())
+    own |= short_address.choose(joining.preview(settings))
     if former or is_superseded:
-        restore_step.set_aside(1)
-    membership = joining.join(load(), own | short_address.choose(joining.preview(settings)))
+        restore_step.set_aside(1)  # this deletes the certificates that `settings` name
+    membership = joining.join(load(), own)
     machine_files.SHOP_ADDRESS.named(1).delete()
     disk_marker.expect_disk(load().backup_to)
     click.echo(f"This is now {membership.member} of {load().store_address}.")
