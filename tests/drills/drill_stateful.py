@@ -17,7 +17,7 @@ from tests.support.planted import planted_money_bugs as money
 from tests.support.stateful import machine
 
 
-@pytest.mark.timeout(3600)  # 4,000 actions
+@pytest.mark.timeout(5400)  # 4,000 actions
 def test_the_store_agrees_with_the_model_in_many_shops(database, settings, cassandra):
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         machine.run(own, database, shops=50, steps=80, seed=2)

@@ -45,8 +45,14 @@ class Stock(Lot):
     is_value_predicted: bool = True
 
     def add(self, units, value):
+        if units > 0 and not self.units:
+            self.confirm_surplus()
         super().add(units, value)
         self.moves += 1
+
+    def confirm_surplus(self):
+        """A stock that was revalued or empty no longer has the value that its surplus brought."""
+        self.found.take(self.found.units)
 
     @property
     def standing_counts(self):

@@ -228,6 +228,8 @@ class Shop:
         before, after = stock.units, line["quantity"] if kind == "counts" else stock.units + line["delta"]
         if before - after > self.available(product_id, location):
             return Change(kind, product_id, before, before, "refused")
+        if not before:
+            stock.confirm_surplus()
         delta, missing, found = after - before, stock.missing.units, replace(stock.found)
         short, replaced = self.short(product_id, location), stock.sold_ahead * (kind == "counts")
         if "unit_cost" in line:
@@ -257,6 +259,7 @@ class Shop:
         stock = self.stock(product_id, location)
         stock.add(0, self.products[product_id].value_at(body["unit_cost"], stock.units) - stock.value)
         stock.recounts.clear()
+        stock.confirm_surplus()
 
     def set_sale_price(self, product_id, body):
         self.products[product_id].sale_price = body["sale_price"] and cents(body["sale_price"])
