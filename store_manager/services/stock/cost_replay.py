@@ -468,15 +468,24 @@ class Replay:
         sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
         if not sources or not any(one.has_changed_since(found.movement.created_at) for one in earlier):
             return came.value
-        stocks = (window.former_average, window.start, *(one.after for one in sources))
+        origins = self._list_origins(window, found)
+        stocks = [one.former_average for one in origins]
+        stocks += [one.start for one in origins]
+        stocks += [one.after for one in sources]
         averages = [stock for stock in stocks if stock.units and stock.value is not None]
         return averages[-1].part(came.units).value if averages else None
 
+    def _list_origins(self, window: Window, found: Booked) -> list[Window]:
+        """Return where an empty stock's average came from: its own window, else those of the other locations."""
+        if window.had_no_average(found):
+            return [other for other in self.windows if other is not window]
+        return [window]
+
     def _list_earlier(self, window: Window, found: Booked) -> list[Booked]:
-        """Return the movements that led to an empty stock's average: its own, else those of the other locations."""
+        """Return the movements that led to an empty stock's average."""
         if not window.had_no_average(found):
             return [one for one in window.movements if one.movement.sequence < found.movement.sequence]
-        others = (one for other in self.windows if other is not window for one in other.movements)
+        others = (one for other in self._list_origins(window, found) for one in other.movements)
         return [one for one in others if one.movement.created_at <= found.movement.created_at]
 
     def _find_first_cost(self, window: Window, uncosted: Booked, units: int) -> Decimal | None:

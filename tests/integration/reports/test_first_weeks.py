@@ -11,7 +11,7 @@ from store_manager.services.stock import cost_adjustments
 from tests.support.database.keyspaces import reset
 from tests.support.shop.locations import NORTH, add_location
 from tests.support.shop.new_shop import NewShop
-from tests.support.shop.purchasing import purchase, transfer
+from tests.support.shop.purchasing import held, purchase, transfer
 from tests.support.shop.stock_api import Stockroom
 
 
@@ -239,6 +239,19 @@ def test_units_that_came_at_the_average_of_an_undone_delivery_get_the_last_one_b
     correct_cost("4.00")
     undo(shop, never_came)
     assert shop.page() == {"revenue": 30, "cost_of_sales": 12, "result": 18, "purchases": 20, "closing_stock": 8}
+
+
+@pytest.mark.parametrize("cost", [None, "1.00"])
+def test_a_new_branch_gets_the_last_average_of_the_main_shop_before_an_undone_delivery(shop, cost):
+    shop.create_product(cost=cost)
+    buy(shop, 3, "7.00")
+    shop.sell(3)
+    shop.travel.by(hours=1)
+    never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    shop.travel.by(minutes=1)
+    shop.api.adjust(shop.item, 2, location="north")
+    undo(shop, never_came)
+    assert held(shop.item["product_id"], "north") == (2, "14.00")
 
 
 @pytest.mark.parametrize("sold", [1, 3], ids=["into a stock", "into an empty stock"])
