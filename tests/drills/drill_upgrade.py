@@ -132,6 +132,15 @@ class Shop:
                 is_closing.set()
         print(f"The till waited {till.result():.0f} s. It has made {len(self.sold)} sales.")  # noqa: T201
 
+    def damage_a_stock(self):
+        """The store's own audit can't repair this, so it lasts until the upgrade's check."""
+        mug = self.call("/products", {"sku": "MUG", "name": "Mug", "price": "9.00"})["product_id"]
+        self.call("/stocks", {"product_id": mug, "quantity": 5})
+        row = f"product_id = {mug} AND kind = {HEAD} AND sequence = 0 AND operation_id = {NO_OPERATION}"
+        damage = f"database.raw.execute('UPDATE store_manager.stocks SET on_hand = 6 WHERE {row}')"
+        self.type(f'echo "{damage}" | .venv/bin/store-manager shell')
+        assert self.call(f"/stocks/{mug}")["quantity"] == 6
+
     def require_all_sales_on(self, commit):
         self.sell()
         assert self.call("/health")["build"] == commit
@@ -171,13 +180,7 @@ def shop(tmp_path_factory):
 @pytest.mark.parametrize("release", ["a6b444c3", "6ec018a6"])
 def test_a_release_upgrades_itself_although_its_audit_has_a_finding(release, tmp_path):
     with set_up_by(release, tmp_path) as shop:
-        mug = shop.call("/products", {"sku": "MUG", "name": "Mug", "price": "9.00"})["product_id"]
-        shop.call("/stocks", {"product_id": mug, "quantity": 5})
-        # The store's own audit can't repair this, so it lasts until the upgrade's check.
-        row = f"product_id = {mug} AND kind = {HEAD} AND sequence = 0 AND operation_id = {NO_OPERATION}"
-        damage = f"database.raw.execute('UPDATE store_manager.stocks SET on_hand = 6 WHERE {row}')"
-        shop.type(f'echo "{damage}" | .venv/bin/store-manager shell')
-        assert shop.call(f"/stocks/{mug}")["quantity"] == 6
+        shop.damage_a_stock()
         commit = shop.publish_this_version()
         with shop.selling():
             assert "older than this upgrade" in shop.type("make upgrade")
@@ -222,7 +225,8 @@ def test_a_later_upgrade_works(shop):
 
 def test_a_store_in_a_terminal_is_upgraded_despite_old_findings_and_rolls_back_to_this_upgrade(shop):
     before, commit = shop.call("/health")["build"], shop.publish()
-    shop.type("echo 'JournalDocument.objects.first().delete()' | .venv/bin/store-manager shell; systemctl stop")
+    shop.damage_a_stock()
+    shop.type("systemctl stop")
     with (shop.folder / "../terminal").open("w") as terminal, shop.start("exec make run", output=terminal) as make:
         try:
             shop.sell()
