@@ -9,7 +9,7 @@ from store_manager import clocks
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import cost_adjustments
 from tests.support.database.keyspaces import reset
-from tests.support.shop.locations import NORTH, add_location
+from tests.support.shop.locations import NORTH, SOUTH, add_location
 from tests.support.shop.new_shop import NewShop
 from tests.support.shop.purchasing import held, purchase, transfer
 from tests.support.shop.stock_api import Stockroom
@@ -249,9 +249,22 @@ def test_a_new_branch_gets_the_last_average_of_the_main_shop_before_an_undone_de
     shop.travel.by(hours=1)
     never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
     shop.travel.by(minutes=1)
-    shop.api.adjust(shop.item, 2, location="north")
+    shop.api.adjust(shop.item, 2, location=NORTH)
     undo(shop, never_came)
-    assert held(shop.item["product_id"], "north") == (2, "14.00")
+    assert held(shop.item["product_id"], NORTH) == (2, "14.00")
+
+
+def test_a_new_branch_gets_the_average_of_a_third_shop_after_an_undone_delivery(shop):
+    add_location(SOUTH)
+    shop.create_product()
+    shop.api.adjust(shop.item, 5, location=SOUTH, unit_cost="3.00")
+    shop.travel.by(hours=1)
+    never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    shop.travel.by(minutes=1)
+    shop.api.adjust(shop.item, 2, location=NORTH)
+    assert held(shop.item["product_id"], NORTH) == (2, "80.00")
+    undo(shop, never_came)
+    assert held(shop.item["product_id"], NORTH) == (2, "6.00")
 
 
 @pytest.mark.parametrize("sold", [1, 3], ids=["into a stock", "into an empty stock"])
