@@ -165,11 +165,20 @@ def require_room(view: View, replaced: Member | None) -> Member:
     needed = staying if roster.is_shared else staying[:1]
     for member in needed:
         if not view.has_node(member):
-            raise DeploymentInvalid(
-                f"This needs {member}, which is down. "
-                "If it is lost too, run `store-manager machines rescue FILE` on the last machine."
-            )
+            raise _node_is_down_error(view, member)
     return staying[0]
+
+
+def _node_is_down_error(view: View, member: Member) -> DeploymentInvalid:
+    if member.number in view.statuses:
+        return DeploymentInvalid(
+            f"This needs the node of {member}. That machine runs, but its node does not respond. "
+            "If it has just started, try again in a minute. Otherwise, run `make status` there."
+        )
+    return DeploymentInvalid(
+        f"This needs {member}, which is down. "
+        "If it is lost too, run `store-manager machines rescue FILE` on the last machine."
+    )
 
 
 def _shop_is_full_error(view: View) -> DeploymentInvalid:

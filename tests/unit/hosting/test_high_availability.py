@@ -316,7 +316,7 @@ def test_a_machine_that_joins_gets_the_shops_settings_and_keys_once(invitation):
     assert "has left lea.local" in type_command("run").output
 
 
-def test_a_machine_that_has_just_started_invites_unless_the_first_is_really_down(invitation, folder):
+def test_a_machine_that_has_just_started_invites_if_the_node_of_the_first_responds(invitation, folder):
     assert join(invitation).exit_code == 0
 
     def invite_on_the_second_machine():
@@ -328,8 +328,23 @@ def test_a_machine_that_has_just_started_invites_unless_the_first_is_really_down
 
     describe = invitation.heartbeat.describe
     invitation.heartbeat.describe = lambda: replace(describe(), factor=0)
-    with pytest.raises(DeploymentInvalid, match=r"This needs machine 1 \(.*\), which is down"):
+    with pytest.raises(DeploymentInvalid, match=r"node of machine 1 \(.*\)\. That machine runs, but"):
         invite_on_the_second_machine()
+
+
+@pytest.mark.parametrize(
+    ("heard", "refusal", "advises_a_rescue"),
+    [
+        ({1: SELLING | {"factor": 0}, 2: SELLING}, "node of machine 1 .* try again in a minute", False),
+        ({1: SELLING, 2: SELLING | {"factor": 0}}, "node of machine 2 .* try again in a minute", False),
+        ({1: SELLING}, "machine 2 .* is down", True),
+    ],
+)
+def test_a_refused_replacement_advises_a_rescue_only_if_a_second_machine_is_silent(heard, refusal, advises_a_rescue):
+    view = view_of(1, heard)
+    with pytest.raises(DeploymentInvalid, match=refusal) as refused:
+        join_server.require_room(view, replaced=THREE.members[2])
+    assert ("rescue" in str(refused.value)) == advises_a_rescue
 
 
 @pytest.mark.parametrize(("own", "is_taken", "chosen"), [("", False, "on"), ("off", False, "off"), ("", True, "")])
