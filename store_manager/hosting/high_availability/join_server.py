@@ -163,21 +163,21 @@ def require_room(view: View, replaced: Member | None) -> Member:
     if replaced and _has_working_node(view, replaced):
         raise DeploymentInvalid(f"The node of {replaced} works. To replace that machine, switch it off first.")
     needed = staying if roster.is_shared else staying[:1]
-    for member in needed:
-        if not view.has_node(member):
-            raise _node_is_down_error(view, member)
+    if down := [member for member in needed if not view.has_node(member)]:
+        raise _nodes_are_down_error(view, down)
     return staying[0]
 
 
-def _node_is_down_error(view: View, member: Member) -> DeploymentInvalid:
-    if member.number in view.statuses:
+def _nodes_are_down_error(view: View, down: list[Member]) -> DeploymentInvalid:
+    """Name a silent machine first: the last machine does not start its own node without another one."""
+    if silent := [member for member in down if member.number not in view.statuses]:
         return DeploymentInvalid(
-            f"This needs the node of {member}. That machine runs, but its node does not respond. "
-            "If it has just started, try again in a minute. Otherwise, run `make status` there."
+            f"This needs {silent[0]}, which is down. "
+            "If it is lost too, run `store-manager machines rescue FILE` on the last machine."
         )
     return DeploymentInvalid(
-        f"This needs {member}, which is down. "
-        "If it is lost too, run `store-manager machines rescue FILE` on the last machine."
+        f"This needs the node of {down[0]}. That machine runs, but its node does not respond. "
+        "If it has just started, try again in a minute. Otherwise, run `make status` there."
     )
 
 

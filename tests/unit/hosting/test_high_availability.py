@@ -338,6 +338,7 @@ def test_a_machine_that_has_just_started_invites_if_the_node_of_the_first_respon
         ({1: SELLING | {"factor": 0}, 2: SELLING}, "node of machine 1 .* try again in a minute", False),
         ({1: SELLING, 2: SELLING | {"factor": 0}}, "node of machine 2 .* try again in a minute", False),
         ({1: SELLING}, "machine 2 .* is down", True),
+        ({1: {"factor": 0}}, "machine 2 .* is down", True),
     ],
 )
 def test_a_refused_replacement_advises_a_rescue_only_if_a_second_machine_is_silent(heard, refusal, advises_a_rescue):
