@@ -169,7 +169,7 @@ def require_room(view: View, replaced: Member | None) -> Member:
 
 
 def _nodes_are_down_error(view: View, down: list[Member]) -> DeploymentInvalid:
-    """Name a silent machine first: the last machine does not start its own node without another one."""
+    """Name a silent machine first: a machine that is alone stops its own node too."""
     if silent := [member for member in down if member.number not in view.statuses]:
         return DeploymentInvalid(
             f"This needs {silent[0]}, which is down. "
