@@ -3,6 +3,7 @@
 import io
 import re
 from datetime import timedelta
+from types import SimpleNamespace
 from uuid import uuid4
 
 import pytest
@@ -75,6 +76,21 @@ def test_a_restore_finishes_the_interrupted_sales_of_a_clock_that_was_ahead(trav
     assert left == []
 
 
+def with_only_keyspaces(database, *keyspaces):
+    """Return the database as if its node had no other keyspace.
+
+    A rewrite has its node to itself. On this one, other tests create and drop their tables at any moment.
+    """
+    run = database.raw.execute
+
+    def execute(statement):
+        if statement != "DESCRIBE SCHEMA":
+            return run(statement)
+        return [element for keyspace in keyspaces for element in run(f"DESCRIBE KEYSPACE {keyspace}")]
+
+    return SimpleNamespace(cluster=database.cluster, raw=SimpleNamespace(execute=execute))
+
+
 def test_a_rewritten_table_has_every_value_and_takes_later_writes(database):
     run, old, new = database.raw.execute, f"old_{uuid4().hex}", f"new_{uuid4().hex}"
     future_s = int(clocks.system_time().timestamp()) + 10**7
@@ -92,7 +108,8 @@ def test_a_rewritten_table_has_every_value_and_takes_later_writes(database):
             f"UPDATE {old}.n SET n = n - 4 WHERE k = 1",
         ):
             run(cql)
-        timestamp_rewrite.save(database, file := io.StringIO(), future_s)
+        own = with_only_keyspaces(database, database.session.keyspace, old)
+        timestamp_rewrite.save(own, file := io.StringIO(), future_s)
         lines = [line.replace(old, new) for line in file.getvalue().splitlines() if old in line]
         timestamp_rewrite.load(database, [re.sub(r" AND ID = [\w-]+", "", line) for line in lines])
         for table in "tn":
