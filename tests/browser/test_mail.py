@@ -38,7 +38,7 @@ def test_the_receipt_of_an_offline_sale_is_mailed_and_a_failure_is_shown(page, s
         page.fill("Language", "English")
         page.check("mail-dialog")
         page.click("Send")
-        page.see("waits on this device")
+        page.see(f"The e-mail to {to} waits on this device")
         site.line.mend()
         open_counter(page)
         order = booked(site, tea)

@@ -11,6 +11,7 @@ from store_manager import models
 from store_manager.cli import schema as command
 from store_manager.models.base import StoreModel
 from store_manager.schema import backfills, locks
+from store_manager.schema.agreements import refresh_schema
 from store_manager.schema.comparisons import plan
 from store_manager.schema.syncs import sync
 from tests.support.database.schemas import new_keyspace, run_cli
@@ -117,6 +118,7 @@ def accept_a_missing_migration(schema):
 
 
 def free_the_lock(schema, cluster):
+    refresh_schema(cluster)  # other connections have made the lock's table, and the driver learns that seconds later
     with locks.hold(cluster, "a lost sync", lease_s=600, wait_s=0):
         assert "Is that process gone" in schema("unlock", status=1)
         assert locks.find_held(cluster)
