@@ -71,7 +71,7 @@ def test_goods_move_to_another_shop_once_although_responses_are_lost(page, site)
     page.click("Save the delivery")
     page.see("nothing is recorded twice")
     site.line.mend()
-    page.driver.refresh()
+    page.reload()
     page.click("Save the delivery")
     page.see("The goods are in stock.", f"{site.get(url)['number']} Received")
     assert [held(site, tea), held(site, tea, "north")] == [(8, "16.00"), (2, "4.00")]

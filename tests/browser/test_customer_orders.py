@@ -53,7 +53,7 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     expected = (bike["name"], zoe["name"], "Pick-up: 2031-05-04 Call first", "50.00", "20.00", "84.98")
     assert find_missing(expected, printed(page)) == []
 
-    page.driver.refresh()
+    page.reload()
     page.click("Change the items")
     page.see("Already paid $30.00")
     scan(page, bell["barcode"])
@@ -74,6 +74,7 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.click("Orders")
     page.see("$96.47 to pay")
     page.click("Stock")
+    page.see("Scan any product to see its stock")
     scan(page, bell["barcode"])
     page.see("Reservation changed")
 

@@ -47,7 +47,7 @@ def follow_a_week_into_the_reports(page, buyer):
     """The period, the location and the comparison stay through a reload, and from page to page."""
     # Of the seven days before, the last one counts only until this time of day.
     page.fill("Period", "Last 7 days")
-    page.driver.refresh()
+    page.reload()
     page.see("Revenue $50.00 +25% vs $40.00", "Revenue over time", "Card $50.00")
     page.click("Revenue over time")
     page.click("\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK} Reports")

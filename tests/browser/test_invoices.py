@@ -152,7 +152,7 @@ def test_a_shop_sees_no_invoices_until_it_has_an_address(page, site):
         page.see(order["number"])
         page.see_no("Invoice")
     with configured_shop(name="Thés", street="1 Main", postcode="H2X 1Y4", city="Montréal", country="CA"):
-        page.driver.refresh()
+        page.reload()
         page.click("Invoice of this sale")
         page.see("lack: Business number")
         page.see_no("Issue the invoice")

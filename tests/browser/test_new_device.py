@@ -95,7 +95,7 @@ def test_an_owners_link_makes_a_till_that_is_ready_offline_and_does_so_again_aft
         assert "Ready to sell offline" not in page.text(), "this worker has stored nothing"
         page.screenshot("not-ready")
         monkeypatch.setattr(site.line, "saves_downloads", False)
-        page.driver.refresh()
+        page.reload()
         page.see("Ready to sell offline")
         page.check("ready")
         page.driver.execute_script(

@@ -229,7 +229,7 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
     page.click("Save the swap")
     page.see("was interrupted")
     site.line.mend()
-    page.driver.refresh()
+    page.reload()
     page.click("Finish the swap")
     page.see("The swap is recorded.", "Take payment of $0.58", "Ready: all goods are in stock.")
 
@@ -252,7 +252,7 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
 
     site.patch(f"/orders/{new['order_id']}", {"line_notes": [{"line": 0, "note": "No rind"}]})
     site.patch(f"/products/{cheese['product_id']}", {"price": "20.00"})
-    page.driver.refresh()
+    page.reload()
     page.click("More")
     page.click("Order again")
     page.see("Former total", "$12.08", "$24.14", "(No rind)")

@@ -71,7 +71,7 @@ def test_a_list_works_by_keys_and_is_found_again_as_it_was_left(page, site):
     assert run("return [location.hash, history.length]") == [f"#/products?search={word}&sort=-price", entries]
     assert run(ROWS_IN_VIEW) >= 5
 
-    page.driver.refresh()
+    page.reload()
     page.see("60 products")
     page.field("Name, SKU or barcode").send_keys(Keys.DOWN, Keys.DOWN, Keys.SPACE)
     assert page.find("input", f"Select Ink 59 {word}").is_selected()

@@ -75,7 +75,7 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.fill("Status", "Ended")
     page.fill("Name or code", " TIME téa")
     page.wait(lambda: "search=" in page.driver.current_url, "the search in the address")
-    page.driver.refresh()
+    page.reload()
     page.see("Tea time 3 for the price of 2")
     assert sell(site, tea, 3, apply_promotions=True)["discount"] == "0.00"
 

@@ -136,7 +136,7 @@ def test_a_count_and_a_stocktake_go_below_the_reservations_after_a_question(page
     page.click("Finish")
     page.see("nothing is recorded twice")
     site.line.mend()
-    page.driver.refresh()
+    page.reload()
     page.click("Finish")
     page.see("Undo")
     assert figures(site, tea) == (1, 0, 2)

@@ -128,7 +128,7 @@ def test_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
     page.click("Bob")
     page.click("Verrouiller")
     page.see("Choisissez votre nom")
-    page.driver.refresh()
+    page.reload()
     type_pin(page, "Bob", OTHER_PIN, "NIP pour")
     page.see("Produits")
 

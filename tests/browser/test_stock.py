@@ -57,7 +57,7 @@ def test_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site)
     page.click("Save the delivery")
     page.see("nothing is recorded twice")
     site.line.mend()
-    page.driver.refresh()
+    page.reload()
     page.click("Save the delivery")
     page.see("3 products were received.")
     assert [on_hand(site, product) for product in (tea, new, cheese)] == [13, 1, 1750]

@@ -42,7 +42,7 @@ def test_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     order = booked(site, tea)
     assert (order["total"], order["payment_method"], order["flags"]) == ("8.70", "CARD", [])
     assert stock_of(site, tea) == (8, 0)
-    page.driver.refresh()
+    page.reload()
     page.see(order["number"], "Print the receipt")
 
 
@@ -132,12 +132,12 @@ def test_a_part_that_a_card_has_paid_survives_a_reload(page, site):
     page.fill("Amount given", "12")
     page.click("Card")
     total_is(page, "$18.00", "due")
-    page.driver.refresh()
+    page.reload()
     total_is(page, "$18.00", "due")
     page.click("Cash")
     page.see(SOLD)
     assert [one["amount"] for one in booked(site, tea)["entries"]] == ["12.00", "18.00"]
-    page.driver.refresh()
+    page.reload()
     page.see(SOLD)
 
 
@@ -157,7 +157,7 @@ def test_a_browser_that_restores_an_older_state_of_its_tab_does_not_offer_a_sold
 
     scan(page, tea["barcode"])
     total_is(page, "$4.35")
-    page.driver.refresh()
+    page.reload()
     total_is(page, "$4.35")
 
 
@@ -358,7 +358,7 @@ def test_a_parked_sale_survives_a_reload_and_emptying_asks_first(page, site):
     page.see("Resume")
     scan(page, cup["barcode"])
     total_is(page, "$1.00")
-    page.driver.refresh()
+    page.reload()
     total_is(page, "$1.00")
     page.click("Empty the basket")
     page.see("Remove everything from the basket?")

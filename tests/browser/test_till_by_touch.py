@@ -184,6 +184,7 @@ def sell_and_spend_a_gift_card_by_double_taps(page, finger, tea):
     code = page.text().partition("Gift card ")[2].split()[0]
     page.driver.execute_script("window.print = () => {}")
     finger.tap("Print the gift card")
+    page.see_no("Print the slip or write")
     finger.tap("Next sale")
 
     scan(page, *[tea["barcode"]] * 3)

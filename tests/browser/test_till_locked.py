@@ -88,7 +88,7 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     page.see("Sale complete, saved offline")
     number = re.search(NUMBER, text_beside_tiles(page))[0]
 
-    page.driver.refresh()
+    page.reload()
     page.click(SELL)
     page.click("Next sale")
     scan(page, lamp)
@@ -153,7 +153,7 @@ def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_n
     site.line.mend()
     page.field("Code or link")
     site.line.is_cut = True
-    page.driver.refresh()
+    page.reload()
     page.see("does not answer", "1 sale waits")
     assert SELL not in page.text()
 

@@ -206,7 +206,7 @@ def test_a_sale_waits_for_a_sign_in_and_says_so(page, site, monkeypatch):
     page.click("Card")
     page.see("1 sale waits on this device until somebody who may sell signs in")
     assert "No connection" not in page.text()
-    page.driver.refresh()
+    page.reload()
     page.see_no("Basket")
     page.see("1 sale waits on this device until somebody who may sell signs in")
     page.check("till-signed-out")

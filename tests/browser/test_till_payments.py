@@ -52,6 +52,7 @@ def state_of_tab(page):
 @contextmanager
 def second_tab(page):
     first = page.driver.current_window_handle
+    page.wait_for_disk()
     page.driver.switch_to.new_window("tab")
     try:
         yield

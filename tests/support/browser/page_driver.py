@@ -70,6 +70,17 @@ const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { win
 const passes = (url) => new URL(url, location).pathname === path;
 window.fetch = async (url, options) => (passes(url) || await released, send(url, options));
 """
+# A transaction begins only when the earlier ones that write to its tables have ended.
+AWAIT_DISK = """
+const end = (request) => new Promise((go) => { request.onsuccess = request.oncomplete = () => go(request.result); });
+async function awaitWrites({ name }) {
+  const database = await end(indexedDB.open(name));
+  await end(database.transaction([...database.objectStoreNames], "readwrite"));
+  database.close();
+}
+const databases = location.pathname.endsWith("/counter") ? indexedDB.databases() : Promise.resolve([]);
+databases.then((all) => Promise.all(all.map(awaitWrites))).then(() => arguments[0]());
+"""
 SOLD = "Sale complete"
 SOLD_OFFLINE = "Sale complete, saved offline"
 """It begins like `SOLD`, by which a test waits until the server has the sale."""
@@ -84,8 +95,17 @@ class Visitor:
         """Load a page, also if only the part after # differs from the present one."""
         self.resize(width, dark=dark)
         path, mark, route = address.partition("#")
+        self.wait_for_disk()
         self.driver.get("about:blank")
         self.driver.get(f"{self.site.address}{path}{'&' if '?' in path else '?'}lang={language}{mark}{route}")
+
+    def reload(self):
+        self.wait_for_disk()
+        self.driver.refresh()
+
+    def wait_for_disk(self):
+        """Let the till finish the writes that it has begun. It shows some changes first, and leaving aborts a write."""
+        self.driver.execute_async_script(AWAIT_DISK)
 
     def resize(self, width, height=844, *, dark=False):
         metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
