@@ -67,7 +67,7 @@ def test_the_search_takes_keys_and_scans_and_shows_a_viewer_no_customer(page, si
 
     page.sign_in("viewer")
     page.open("/office#/products")
-    page.see("Products")
+    page.see("Marie", "Products")  # until then the page has the session that it remembers, whose search closes
     page.type("/")
     page.fill("Search", word)
     page.wait(lambda: f"{word} <b>thé</b>" in page.dialog(), "the product")
