@@ -68,7 +68,7 @@ def test_the_receipt_of_an_offline_sale_is_mailed_and_a_failure_is_shown(page, s
         page.check("mail-of-sale")
     page.open(f"/office#/sales/{order['order_id']}", language="fr")
     page.see(order["number"])
-    assert not page.find("button", "Envoyer le reçu")
+    page.wait(lambda: not page.find("button", "Envoyer le reçu"), "the settings without a mail server")
 
 
 def test_a_purchase_order_is_mailed_to_its_supplier(page, site):
