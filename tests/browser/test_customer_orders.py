@@ -74,7 +74,6 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.click("Orders")
     page.see("$96.47 to pay")
     page.click("Stock")
-    page.see("Scan any product to see its stock")
     scan(page, bell["barcode"])
     page.see("Reservation changed")
 

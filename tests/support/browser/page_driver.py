@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import contextmanager
 from pathlib import Path
 
 from selenium.common import exceptions
@@ -33,10 +34,9 @@ return [...document.querySelectorAll("tr, li")]
   .findLast((one) => one.checkVisibility() && one.innerText.replace(/\\s+/g, " ").includes(arguments[0]));
 """
 FIELDS = "input, select, textarea"
-FOLLOW_FOLDED_ENTRY = """
-const link = !document.querySelector("dialog:modal")
+FIND_FOLDED_ENTRY = """
+return !document.querySelector("dialog:modal")
   && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
-return link && (link.click(), true);
 """
 # Here too, an exact name wins: that of a folded entry over one of a visible button that only begins with the text.
 FIND_ACTION_MENU = """
@@ -64,6 +64,15 @@ function guard(event) {
 }
 addEventListener("click", guard, { capture: true, once: true });
 window.endGuard = () => (removeEventListener("click", guard, true), hasMissed);
+"""
+WATCH_LINK = """
+const link = arguments[0].closest("a[href^='#']"), address = location.href;
+if (!link || link.href === address) return false;
+let click, isDrawn = false;
+addEventListener("click", (event) => { click = event; }, { capture: true, once: true });
+addEventListener("hashchange", () => setTimeout(() => { isDrawn = true; }), { once: true });
+window.isLinkSettled = () => isDrawn || (click && location.href === address);
+return true;
 """
 HOLD_REQUESTS = """
 const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { window.release = go; });
@@ -149,9 +158,28 @@ class Visitor:
                 return False
             if found:
                 return self.hit(found)
-            return not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name)
+            return not row and self._follow_folded_entry(name)
 
         self.wait(press, f"the button {name!r}")
+
+    def _follow_folded_entry(self, name):
+        link = self.driver.execute_script(FIND_FOLDED_ENTRY, name)
+        if link:
+            with self.following(link):
+                self.driver.execute_script("arguments[0].click()", link)
+        return bool(link)
+
+    @contextmanager
+    def following(self, control):
+        """If the control that is pressed inside is a link to another view, wait until the present view has gone.
+
+        The browser may handle the next keys and taps first. After a click that the page refuses, the view stays.
+        """
+        is_link = self.driver.execute_script(WATCH_LINK, control)
+        yield
+        if is_link:
+            is_settled = "return !window.isLinkSettled || isLinkSettled()"  # the link may have loaded a new page
+            self.wait(lambda: self.driver.execute_script(is_settled), "the view of the link")
 
     def _find_action_menu(self, name, row, visible):
         within = row and self.driver.execute_script(FIND_ROW, row)
@@ -159,14 +187,15 @@ class Visitor:
 
     def hit(self, element):
         """Click an element, and tell whether it was still under the pointer."""
-        self.driver.execute_script(GUARD_CLICK, element)
-        try:
-            element.click()
-        except OUT_OF_REACH:
-            self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", element)
-            raise
-        finally:
-            has_missed = self.driver.execute_script("return window.endGuard?.()")
+        with self.following(element):
+            self.driver.execute_script(GUARD_CLICK, element)
+            try:
+                element.click()
+            except OUT_OF_REACH:
+                self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", element)
+                raise
+            finally:
+                has_missed = self.driver.execute_script("return window.endGuard?.()")
         return not has_missed
 
     def hold_requests(self, *, but):

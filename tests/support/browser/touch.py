@@ -22,6 +22,7 @@ function reach() {
 }
 return reach() ?? (mayScroll ? (element.scrollIntoView({block: "center"}), reach()) : null);
 """
+ELEMENT_AT = "return document.elementFromPoint(...arguments)"
 RAISES_KEYBOARD = "return document.activeElement.matches('textarea, input:not([inputmode=none], [type=radio])')"
 
 
@@ -44,7 +45,8 @@ class Finger:
         if math.dist(point, self._last_point) < DOUBLE_TAP_PX:
             time.sleep(max(0.0, self._last_s + DOUBLE_TAP_S - time.monotonic()))
             point = self.reach(name, selector, scroll=scroll)
-        self._touch(point)
+        with self.page.following(self.page.driver.execute_script(ELEMENT_AT, *point)):
+            self._touch(point)
         self._last_point, self._last_s = point, time.monotonic()
 
     def key_in(self, number):
