@@ -75,6 +75,7 @@ def test_the_search_takes_keys_and_scans_and_shows_a_viewer_no_customer(page, si
     page.check("search")
     page.type(Keys.ARROW_DOWN, Keys.ENTER)
     page.wait(lambda: page.driver.current_url.endswith(tea["product_id"]), "the product's page")
+    page.see(f"SKU {tea['sku']}")
     page.see_no("1 result")
     type_then_scan(page, "", cup["barcode"])
     page.wait(lambda: page.driver.current_url.endswith(cup["product_id"]), "the scanned product's page")

@@ -60,7 +60,7 @@ def test_an_owner_in_ireland_sells_in_euros_after_twelve_taps(page, link):
     page.fill("Name", "Mug")
     page.fill("Price", "12.30")
     finger.tap("Create the product", scroll=True)
-    page.see("Mug was created")
+    page.see("Mug was created", "Add another product")
     for button in ("Till", "Mug", "Pay", "Card"):
         finger.tap(button)
     page.see("Sale complete", "€12.30", "€2.30")
