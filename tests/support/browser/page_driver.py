@@ -66,12 +66,13 @@ addEventListener("click", guard, { capture: true, once: true });
 window.endGuard = () => (removeEventListener("click", guard, true), hasMissed);
 """
 WATCH_LINK = """
-const link = arguments[0].closest("a[href^='#']"), address = location.href;
+const target = Array.isArray(arguments[0]) ? document.elementFromPoint(...arguments[0]) : arguments[0];
+const link = target?.closest("a[href^='#']"), address = location.href;
 if (!link || link.href === address) return false;
 let click, isDrawn = false;
 addEventListener("click", (event) => { click = event; }, { capture: true, once: true });
 addEventListener("hashchange", () => setTimeout(() => { isDrawn = true; }), { once: true });
-window.isLinkSettled = () => isDrawn || (click && location.href === address);
+window.isLinkSettled = () => isDrawn || (click && (click.defaultPrevented || location.href === address));
 return true;
 """
 HOLD_REQUESTS = """
@@ -170,12 +171,12 @@ class Visitor:
         return bool(link)
 
     @contextmanager
-    def following(self, control):
-        """If the control that is pressed inside is a link to another view, wait until the present view has gone.
+    def following(self, target):
+        """If the element or point that is pressed inside is a link to another view, wait until this view has gone.
 
         The browser may handle the next keys and taps first. After a click that the page refuses, the view stays.
         """
-        is_link = self.driver.execute_script(WATCH_LINK, control)
+        is_link = self.driver.execute_script(WATCH_LINK, target)
         yield
         if is_link:
             is_settled = "return !window.isLinkSettled || isLinkSettled()"  # the link may have loaded a new page

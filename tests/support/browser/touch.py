@@ -22,7 +22,6 @@ function reach() {
 }
 return reach() ?? (mayScroll ? (element.scrollIntoView({block: "center"}), reach()) : null);
 """
-ELEMENT_AT = "return document.elementFromPoint(...arguments)"
 RAISES_KEYBOARD = "return document.activeElement.matches('textarea, input:not([inputmode=none], [type=radio])')"
 
 
@@ -45,7 +44,7 @@ class Finger:
         if math.dist(point, self._last_point) < DOUBLE_TAP_PX:
             time.sleep(max(0.0, self._last_s + DOUBLE_TAP_S - time.monotonic()))
             point = self.reach(name, selector, scroll=scroll)
-        with self.page.following(self.page.driver.execute_script(ELEMENT_AT, *point)):
+        with self.page.following(point):
             self._touch(point)
         self._last_point, self._last_s = point, time.monotonic()
 
