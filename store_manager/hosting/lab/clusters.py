@@ -68,7 +68,7 @@ class Cluster(LocalCluster):
                     shutil.rmtree(node.directory, ignore_errors=True)
                 raise
             owned = shares(self._read_tokens())
-        on_progress(f"{node.address} took half of the range of {halved_address}: with one token a node, shares differ")
+        on_progress(f"{node.address} took over half of the part of the ring that {halved_address} had.")
         on_progress("Owned: " + ", ".join(f"{address} {owned[address]:.1%}" for address in self.addresses))
         return node
 
