@@ -1,6 +1,7 @@
 """Signing in, switching, approving and managing the staff, in a browser."""
 
 import re
+from contextlib import contextmanager
 
 import pytest
 from selenium.webdriver import Keys
@@ -12,6 +13,14 @@ from tests.support.browser.sites import unique_word
 from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen, sign_in
 
 CODE = r"(?:[0-9A-Z]{4}-){5}[0-9A-Z]{4}"
+ASK_FOR_SESSION_SLOWLY = """
+const [send, answered] = [fetch, arguments[0]], released = new Promise((go) => { window.release = go; });
+import("/static/ui/session.js").then(({ loadSession }) => {
+  window.fetch = (...request) => send(...request).then((response) => (answered(), released.then(() => response)));
+  window.loading = loadSession();
+  window.fetch = send;
+});
+"""
 
 
 @pytest.fixture
@@ -131,6 +140,37 @@ def test_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
     page.reload()
     type_pin(page, "Bob", OTHER_PIN, "NIP pour")
     page.see("Produits")
+
+
+@contextmanager
+def late_response_about_session(page):
+    """The server says who is signed in before the block, and the page hears it after the block."""
+    page.driver.execute_async_script(ASK_FOR_SESSION_SLOWLY)
+    yield
+    page.driver.execute_async_script("release(); loading.then(() => setTimeout(arguments[0]))")
+
+
+def test_a_late_response_undoes_no_switch_lock_or_sign_in(page, team):
+    team.add("Ada")
+    become(page, team.owner)
+    page.open("/office#/products")
+    with late_response_about_session(page):
+        page.click("Marie")
+        type_pin(page, "Ada")
+        page.see("Ada is signed in")
+    assert page.find("button", "Ada")
+    assert "New product" not in page.text()
+
+    with late_response_about_session(page):
+        page.click("Ada")
+        page.click("Lock")
+        page.see("Pick your name")
+    assert "Pick your name" in page.text()
+
+    with late_response_about_session(page):
+        type_pin(page, "Marie")
+        page.see("New product")
+    assert "New product" in page.text()
 
 
 def test_the_only_owner_who_is_locked_out_gets_back_in_on_a_new_device(page, team):

@@ -4,6 +4,7 @@ import {
   abandonCalls,
   call,
   callOnce,
+  countSessionChange,
   hooks,
   Refused,
   serverNow,
@@ -106,6 +107,22 @@ test("an approval repeats the identical request, but a quiet call asks nobody", 
     [requests[0].body, { ...requests[0].headers, Approval: "42" }],
   );
   await assert.rejects(call("POST", "/sales", { body: {}, quiet: true }), Refused);
+});
+
+test("a read that was refused before a sign-in is sent again, but no write and no other read", async () => {
+  const signedOut = () => problem(401, "ACCESS_KEY_NEEDED");
+  const cases = [
+    { method: "GET", first: signedOut(), outcome: "second" },
+    { method: "GET", first: json({ name: "first" }), outcome: "first" },
+    { method: "POST", first: signedOut(), outcome: "ACCESS_KEY_NEEDED" },
+  ];
+  for (const { method, first, outcome } of cases) {
+    respond(first, json({ name: "second" }));
+    const underWay = call(method, "/products", { quiet: true });
+    countSessionChange();
+    const result = await underWay.catch((error) => ({ name: error.code }));
+    assert.equal(result.name, outcome);
+  }
 });
 
 test("the server's clock corrects a device that is an hour behind", async () => {

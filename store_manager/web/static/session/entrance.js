@@ -1,7 +1,7 @@
 // How people sign in on this browser: by PIN if it is enrolled.
 
 import { CameraPicture, hasCamera } from "../shared/camera.js";
-import { call, Refused, Unanswered } from "../ui/api.js";
+import { call, countSessionChange, Refused, Unanswered } from "../ui/api.js";
 import { explain } from "../ui/errors.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
@@ -42,6 +42,7 @@ export async function findDevice(operation) {
 
 /** Read who is signed in now, and tell the page by the event `store:session`. */
 export async function noteSessionChange() {
+  countSessionChange();
   await loadSession();
   dispatchEvent(new Event("store:session"));
 }

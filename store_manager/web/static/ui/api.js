@@ -71,6 +71,13 @@ const versions = new WeakMap();
 /** The results that repeat the outcome of an earlier call. @type {WeakSet<object>} */
 const replays = new WeakSet();
 
+let sessionChanges = 0;
+
+/** Note that the session may have changed, which outdates what responses under way say about it. */
+export function countSessionChange() {
+  sessionChanges++;
+}
+
 let clockErrorMs = 0;
 
 /** Return the server's time, as `Date.now` does. It corrects a device whose clock is wrong by more than seconds. */
@@ -260,7 +267,9 @@ async function send(method, path, address, options) {
 
 /**
  * Send a request, and send it again after a sign-in or an approval.
+ * A read is also sent again if its response is about a former session. A write is not: it would get another's name.
  * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
+ * @returns {Promise<Response>}
  */
 async function sendAllowed(method, path, address, options) {
   let headers = {
@@ -271,7 +280,12 @@ async function sendAllowed(method, path, address, options) {
     const body = options.file ?? JSON.stringify(options.body);
     const signal = abortAfter(options.timeoutMs ?? TIMEOUT_MS);
     const sentAt = Date.now();
+    const changesBefore = sessionChanges;
     const response = await fetch(address, { method, headers, body, signal }).catch(() => null);
+    const isAboutSession = path === "/session" || response?.status === 401;
+    if (method === "GET" && isAboutSession && sessionChanges !== changesBefore) {
+      return sendAllowed(method, path, address, options);
+    }
     if (response) {
       noteStore(response);
     }
