@@ -109,7 +109,8 @@ test("an approval repeats the identical request, but a quiet call asks nobody", 
   await assert.rejects(call("POST", "/sales", { body: {}, quiet: true }), Refused);
 });
 
-test("a read that was refused before a sign-in is sent again, but no write and no other read", async () => {
+test("a read that was refused before a sign-in is sent again, but no write and no other read", async (context) => {
+  const asks = [context.mock.method(hooks, "signedOut"), context.mock.method(hooks, "signIn")];
   const signedOut = () => problem(401, "ACCESS_KEY_NEEDED");
   const cases = [
     { method: "GET", first: signedOut(), outcome: "second" },
@@ -118,11 +119,22 @@ test("a read that was refused before a sign-in is sent again, but no write and n
   ];
   for (const { method, first, outcome } of cases) {
     respond(first, json({ name: "second" }));
-    const underWay = call(method, "/products", { quiet: true });
+    const underWay = call(method, "/products");
     countSessionChange();
     const result = await underWay.catch((error) => ({ name: error.code }));
     assert.equal(result.name, outcome);
   }
+  assert.equal(asks.flatMap((ask) => ask.mock.calls).length, 0, "whoever has just signed in is not asked again");
+});
+
+test("the session is read again if it changes between a response's headers and its body", async () => {
+  const { readable, writable } = new TransformStream();
+  respond(new Response(readable), json({ name: "Ada" }));
+  const underWay = call("GET", "/session");
+  await new Promise(setImmediate);
+  countSessionChange();
+  await json({ name: "Marie" }).body.pipeTo(writable);
+  assert.equal((await underWay).name, "Ada");
 });
 
 test("the server's clock corrects a device that is an hour behind", async () => {

@@ -73,7 +73,7 @@ const replays = new WeakSet();
 
 let sessionChanges = 0;
 
-/** Note that the session may have changed, which outdates what responses under way say about it. */
+/** Note that the session may have changed. Responses to earlier requests may describe the former one. */
 export function countSessionChange() {
   sessionChanges++;
 }
@@ -266,8 +266,9 @@ async function send(method, path, address, options) {
 }
 
 /**
- * Send a request, and send it again after a sign-in or an approval.
- * A read is also sent again if its response is about a former session. A write is not: it would get another's name.
+ * Send a request. If it is refused for lack of a sign-in or an approval, ask for that and send it again.
+ * A response about a former session asks nobody. A read is then repeated at once.
+ * A write stays refused, because the store would record it under the next person's name.
  * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
  * @returns {Promise<Response>}
  */
@@ -282,8 +283,8 @@ async function sendAllowed(method, path, address, options) {
     const sentAt = Date.now();
     const changesBefore = sessionChanges;
     const response = await fetch(address, { method, headers, body, signal }).catch(() => null);
-    const isAboutSession = path === "/session" || response?.status === 401;
-    if (method === "GET" && isAboutSession && sessionChanges !== changesBefore) {
+    const isOutdated = await isAboutFormerSession(path, response, changesBefore);
+    if (isOutdated && method === "GET") {
       return sendAllowed(method, path, address, options);
     }
     if (response) {
@@ -305,6 +306,9 @@ async function sendAllowed(method, path, address, options) {
       throw new Unanswered(problem?.code ? problem : undefined);
     }
     const refused = new Refused(response.status, problem);
+    if (isOutdated) {
+      throw refused;
+    }
     if (refused.code === "ACCESS_KEY_NEEDED") {
       hooks.signedOut();
     }
@@ -315,6 +319,18 @@ async function sendAllowed(method, path, address, options) {
     }
     headers = { ...headers, ...added };
   }
+}
+
+/**
+ * Tell whether a response says who is signed in, or that nobody is, and the session changed before all of it arrived.
+ * @param {string} path @param {Response | null} response @param {number} changesBefore
+ */
+async function isAboutFormerSession(path, response, changesBefore) {
+  if (!response || (path !== "/session" && response.status !== 401)) {
+    return false;
+  }
+  await Promise.allSettled([response.clone().text()]);
+  return sessionChanges !== changesBefore;
 }
 
 /** Return the headers with which a refused call may be repeated, or null. @param {Refused} refused @param {Request} request */
