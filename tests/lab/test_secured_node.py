@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import shutil
 import socket
 import ssl
 import subprocess
@@ -28,6 +27,7 @@ from tests.support.database import java_options
 from tests.support.database.cassandra_fixtures import LAB
 from tests.support.hosting import cluster_commands
 from tests.support.hosting.certificates import make_certificate
+from tests.support.programs import needs
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
     from store_manager.hosting.node.nodes import Node
 
-pytestmark = [pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl"), pytest.mark.repeats]
+pytestmark = [needs("openssl"), pytest.mark.repeats]
 
 ROOT = Path(__file__).parent.parent.parent
 HOST = "127.0.0.1"

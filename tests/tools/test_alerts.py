@@ -2,13 +2,10 @@
 
 import json
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-
-pytestmark = pytest.mark.skipif(not shutil.which("promtool"), reason="needs promtool (Debian: prometheus)")
 
 ROOT = Path(__file__).parents[2]
 FILES = ROOT / "compose" / "monitoring"

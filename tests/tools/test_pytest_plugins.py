@@ -126,6 +126,28 @@ def test_only_an_unexpected_skip_fails_the_run(tmp_path):
     assert re.findall(r"UNEXPECTED SKIP .*::(\w+)", failed.output) == ["test_shop"]
 
 
+def test_a_test_that_needs_a_missing_program_is_skipped_with_its_package_and_fails_a_strict_run(tmp_path):
+    source = """
+import os, subprocess
+from tests.support.programs import needs
+os.environ["PATH"] = "nowhere"
+@pytest.fixture
+def key(): subprocess.run(["age"])
+def test_fixture(key): pass
+def test_start(): subprocess.run(["hledger"])
+@needs("promtool")
+def test_mark(): pass
+"""
+    lenient = run_pytest(tmp_path, source, "-n1")
+    assert lenient.status == 0
+    assert re.findall(r"Skipped 1 .*Debian: (\w+)", lenient.output) == ["age", "hledger", "prometheus"]
+    assert run_pytest(tmp_path, source, "--fail-on-skip").status == 1
+
+
+def test_a_missing_file_that_is_no_program_fails_its_test(tmp_path):
+    assert run_pytest(tmp_path, "def test_it(): open('prices.csv')").status == 1
+
+
 @pytest.mark.parametrize(
     ("folder", "file_mark", "quick"),
     [

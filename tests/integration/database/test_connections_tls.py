@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import socket
 import ssl
 import threading
@@ -22,8 +21,6 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from store_manager.settings import Settings
-
-pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
 
 @contextmanager

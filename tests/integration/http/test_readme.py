@@ -10,8 +10,9 @@ from tests.support.browser.browsers import served
 from tests.support.database import keyspaces
 from tests.support.documents import find_unsaid, read_blocks
 from tests.support.hosting.cluster_commands import ROOT
+from tests.support.programs import needs
 
-pytestmark = [pytest.mark.quick, pytest.mark.one_location]
+pytestmark = [pytest.mark.quick, pytest.mark.one_location, needs("curl")]
 
 ADDRESS_OF_MAKE_RUN = "http://127.0.0.1:5000"
 END_OF_BLOCK = "-- end of a block --"

@@ -5,7 +5,6 @@ from __future__ import annotations
 import http.client
 import json
 import os
-import shutil
 import signal
 import socket
 import ssl
@@ -375,7 +374,6 @@ def test_a_burst_of_signals_to_all_its_processes_ends_a_service_without_losing_a
 
 
 @pytest.mark.usefixtures("database")
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_with_a_certificate_the_service_speaks_https_and_nothing_else_until_its_terminal_closes(
     settings: Settings, tmp_path: Path
 ) -> None:

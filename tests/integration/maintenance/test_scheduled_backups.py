@@ -1,6 +1,5 @@
 """Encrypted backups on a schedule and for a download, and what `/health` says of them and of the disk."""
 
-import shutil
 import subprocess
 import time
 from dataclasses import replace
@@ -40,7 +39,6 @@ def keyed(database, settings, monkeypatch):
     backup_records.record_failure("")
 
 
-@pytest.mark.skipif(not shutil.which("age"), reason="needs age")
 def test_a_schedule_reports_its_failure_and_then_makes_a_backup_that_age_decrypts(database, keyed, tmp_path):
     folder, client = tmp_path / "stick", create_app(keyed, database).test_client()
     schedule = Schedule(keyed, scheduled_backups.find_target(replace(keyed, backup_to=str(folder))), timedelta(hours=1))

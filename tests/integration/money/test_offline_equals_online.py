@@ -1,7 +1,6 @@
 """Random sales give the same books online and offline, and no refunds exceed what a till really took."""
 
 import json
-import shutil
 import subprocess
 from collections import Counter as Sums
 from decimal import Decimal
@@ -21,7 +20,6 @@ from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 
-NODE = shutil.which("node")
 PAGE_REFUNDS = Path(__file__).parents[2] / "support/page_refunds.js"
 SEEDS = range(8)
 CENT, CASH_STEP = Decimal("0.01"), Decimal("0.05")
@@ -148,7 +146,6 @@ def test_the_refunds_of_an_offline_sale_end_at_what_the_till_took(api, seed):
         assert abs(sum(entry.collected for entry in story.entries())) < CASH_STEP
 
 
-@pytest.mark.skipif(NODE is None, reason="needs Node.js")
 def test_the_pages_announce_what_a_return_pays_back(api):
     returns, paid = [], []
     with configured_shop(cash_step=None) as till:
@@ -165,5 +162,5 @@ def test_the_pages_announce_what_a_return_pays_back(api):
                 for entry in story.entries()[known:]:
                     if entry.card_id or "GIFT_CARD" not in entry.method:
                         paid[-1][entry.method] -= int(entry.collected / CENT)
-    done = subprocess.run([NODE, PAGE_REFUNDS], input=json.dumps(returns), capture_output=True, text=True, check=True)
+    done = subprocess.run(["node", PAGE_REFUNDS], input=json.dumps(returns), capture_output=True, text=True, check=True)
     assert json.loads(done.stdout) == [dict(+one) for one in paid]

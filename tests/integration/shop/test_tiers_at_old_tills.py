@@ -1,7 +1,6 @@
 """A till of version 1.4.0 meets tiers and a kit. Its released scripts price the baskets."""
 
 import json
-import shutil
 import subprocess
 import tarfile
 from io import BytesIO
@@ -14,10 +13,9 @@ from tests.support.shop.sale_items import new_item, pick
 
 ROOT = Path(__file__).parents[3]
 VERSION_1_4 = "6ec018a6"
-NODE = shutil.which("node")
 PRESENT_SCRIPTS = ROOT / "store_manager/web/static"
 
-pytestmark = pytest.mark.skipif(not (NODE and (ROOT / ".git").exists()), reason="needs Node.js and a clone")
+pytestmark = pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs a clone, not an archive")
 
 
 @pytest.fixture
@@ -35,7 +33,7 @@ def ring_up(scripts, api, items, customer=None):
     """Return the online and the offline request of a till that has these scripts, and reads this store."""
     goods = [item | {"product": api.call("GET", f"/products/{item['product_id']}")} for item in items]
     known = {"shop": api.call("GET", "/shop"), "promotions": api.call("GET", "/promotions")["promotions"]}
-    command = [NODE, ROOT / "tests/support/till_requests.js", (scripts / "till").as_uri()]
+    command = ["node", ROOT / "tests/support/till_requests.js", (scripts / "till").as_uri()]
     given = json.dumps(known | {"goods": goods, "customer": customer})
     return pick(json.loads(subprocess.check_output(command, input=given, text=True)), "online offline")
 

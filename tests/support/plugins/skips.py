@@ -1,5 +1,6 @@
 """A pytest plugin that says why tests were skipped, and can fail the run if a skip was unexpected.
 
+A test that starts a missing program is skipped with the name of its package (`tests/support/programs.py`).
 A test of `make test` that needs Linux, or an address beside 127.0.0.1, takes one of the marks here.
 """
 
@@ -8,6 +9,8 @@ import sys
 from collections import defaultdict
 
 import pytest
+
+from tests.support import programs
 
 EXPECTED = ("needs CAP_SYS_NICE", "a cluster can't be cut in two here")
 """These tests need kernel privileges, which `.ci/run` can't install."""
@@ -28,6 +31,17 @@ needs_loopback_network = pytest.mark.skipif(not has_loopback_network(), reason="
 
 def pytest_addoption(parser):
     parser.addoption("--fail-on-skip", action="store_true", help="fail if a test is skipped, except for privileges")
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item, call):
+    report = yield
+    error = call.excinfo and call.excinfo.value
+    is_program = isinstance(error, FileNotFoundError) and error.filename in programs.PACKAGES
+    if is_program and (reason := programs.describe_missing(error.filename)):
+        report.outcome = "skipped"
+        report.longrepr = (str(item.path), item.location[1], reason)
+    return report
 
 
 def pytest_sessionfinish(session):

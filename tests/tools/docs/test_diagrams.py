@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 import subprocess
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 import pytest
+
+from tests.support.programs import require
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -39,11 +40,11 @@ DIAGRAMS = list(find_diagrams())
 
 def find_errors(diagrams: list[str]) -> list[str | None]:
     """Return what Mermaid says against each diagram."""
-    node = shutil.which("node")
-    if node is None or not (MERMAID / "node_modules" / "@mermaid-js").is_dir():
-        pytest.skip(f"needs Node.js and Mermaid: cd {MERMAID.relative_to(ROOT)} && npm ci --ignore-scripts")
+    require("npm")
+    if not (MERMAID / "node_modules" / "@mermaid-js").is_dir():
+        pytest.skip(f"needs Mermaid: cd {MERMAID.relative_to(ROOT)} && npm ci --ignore-scripts")
     run = subprocess.run(
-        [node, "parse.cjs"], cwd=MERMAID, input=json.dumps(diagrams), capture_output=True, text=True, check=False
+        ["node", "parse.cjs"], cwd=MERMAID, input=json.dumps(diagrams), capture_output=True, text=True, check=False
     )
     assert run.returncode == 0, run.stderr[-2000:]
     errors: list[str | None] = json.loads(run.stdout)

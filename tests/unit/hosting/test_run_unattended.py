@@ -1,7 +1,6 @@
 """What lets `store-manager run` do without an operator: restarts, the systemd unit, and a careful reset."""
 
 import os
-import shutil
 import subprocess
 import sys
 import threading
@@ -76,7 +75,6 @@ def test_a_broken_node_does_not_end_a_store_that_works_without_it(home, monkeypa
     assert not ended.is_set()
 
 
-@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd-analyze")
 @pytest.mark.parametrize("name", ["my shop 100% é", "l'épicerie $HOME"])
 def test_systemd_accepts_the_unit(home, monkeypatch, name):
     folder, unit = home / name, home / "shop.service"

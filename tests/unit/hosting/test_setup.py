@@ -2,7 +2,6 @@
 
 import errno
 import os
-import shutil
 import socket
 import ssl
 import subprocess
@@ -399,7 +398,6 @@ def test_a_setup_without_root_starts_the_store_and_warns_of_sleep(folder, monkey
     assert (done.exit_code, "may fall asleep" in done.output, [*units.UNITS.glob("*.service")]) == (0, True, [])
 
 
-@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd-analyze")
 @pytest.mark.usefixtures("systemd")
 def test_systemd_accepts_the_inhibitor_which_the_store_only_wants():
     units.install_inhibitor()

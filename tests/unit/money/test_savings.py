@@ -2,7 +2,6 @@
 
 import json
 import random
-import shutil
 import subprocess
 from collections import Counter
 from decimal import Decimal
@@ -18,9 +17,7 @@ from store_manager.services.money import pricing
 from store_manager.services.shop import savings
 from store_manager.services.text import normalization
 
-NODE = shutil.which("node")
 SCRIPT = Path(__file__).parents[2] / "support/till_promotions.js"
-needs_node = pytest.mark.skipif(NODE is None, reason="needs Node.js")
 
 NO_GOODS = {"categories": [], "families": [], "products": []}
 UNSET = dict.fromkeys(("percent", "amount", "price", "minimum", "discounted", "starts_at", "ends_at", "code"))
@@ -100,7 +97,7 @@ def price_on_server(basket, saved):
 def ask_till(promotions=(), baskets=(), names=()):
     numbered = [one | {"name": str(number)} for number, one in enumerate(promotions)]
     given = json.dumps({"promotions": numbered, "baskets": baskets, "names": names})
-    return json.loads(subprocess.run([NODE, SCRIPT], input=given, capture_output=True, text=True, check=True).stdout)
+    return json.loads(subprocess.run(["node", SCRIPT], input=given, capture_output=True, text=True, check=True).stdout)
 
 
 def basket_of(lines, chosen, discounts=(), *, includes_tax=False, group="Métiers"):
@@ -322,7 +319,6 @@ def test_a_worked_example_is_right_to_the_cent(name):
         assert str(refund.amount) == amount
 
 
-@needs_node
 def test_the_till_gets_the_worked_examples_right():
     promotions, baskets = [], []
     for lines, own, *_ in EXAMPLES.values():
@@ -400,7 +396,6 @@ def refund_all(rng, basket, priced):
 
 
 @pytest.mark.slow
-@needs_node
 def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     rng = random.Random(1)
     promotions, lines = [draw_promotion(rng) for _ in range(1000)], [draw_line(rng) for _ in range(3000)]
@@ -445,7 +440,6 @@ def test_entering_a_code_never_raises_the_total():
         assert totals == sorted(totals, reverse=True), number
 
 
-@needs_node
 def test_the_till_compares_categories_and_families_as_the_server_does():
     rng = random.Random(2)
     signs = [*"aZ1 -'`.nNéÉçñßẞœÆøŁİıΣςж茶×°№½", "n°", "e\u0301", "\U0001f375"]  # noqa: RUF001

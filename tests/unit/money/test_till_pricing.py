@@ -2,17 +2,13 @@
 
 import json
 import random
-import shutil
 import subprocess
 from decimal import Decimal
 from pathlib import Path
 
-import pytest
-
 from store_manager.errors import RequestInvalid
 from store_manager.services.money import pricing
 
-NODE = shutil.which("node")
 SCRIPT = Path(__file__).parents[2] / "support/till_pricing.js"
 TAXES = [{}, {"A": "5"}, {"A": "5", "B": "9.975"}, {"B": "9.975", "C": "27"}, {"D": "0"}]
 
@@ -77,9 +73,8 @@ def price_on_server(sale):
     return json.loads(json.dumps(result, default=lambda value: int(value * 100)))
 
 
-@pytest.mark.skipif(NODE is None, reason="needs Node.js")
 def test_the_till_and_the_server_agree_on_random_sales():
     sales = [draw_sale(random.Random(seed)) for seed in range(1000)]
-    done = subprocess.run([NODE, SCRIPT], input=json.dumps(sales), capture_output=True, text=True, check=True)
+    done = subprocess.run(["node", SCRIPT], input=json.dumps(sales), capture_output=True, text=True, check=True)
     for seed, (sale, at_till) in enumerate(zip(sales, json.loads(done.stdout), strict=True)):
         assert at_till == price_on_server(sale), seed

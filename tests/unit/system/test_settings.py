@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import subprocess
 from datetime import timedelta
 from pathlib import Path
@@ -314,7 +313,6 @@ def certified(tmp_path: Path) -> Callable[..., str]:
     return make
 
 
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 @pytest.mark.parametrize(
     ("made", "why"),
     [
@@ -333,14 +331,12 @@ def test_a_certificate_that_clients_would_reject_is_refused_at_the_start(
         refused.check_certificate()
 
 
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_a_certificate_with_a_key_that_is_too_short_is_refused(certified: Callable[..., str]) -> None:
     with pytest.raises(SettingError, match=r"HTTP_TLS_CERT is .*too weak"):
         Settings(http_tls_cert=certified(-1, 1, key_of="rsa:1024"))
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_a_certificate_with_a_key_that_the_server_can_not_use_is_refused_at_the_start(
     certified: Callable[..., str],
 ) -> None:
@@ -352,7 +348,6 @@ def test_a_certificate_with_a_key_that_the_server_can_not_use_is_refused_at_the_
         Settings(http_tls_cert=certified(-1, 1, key_of=key)).check_certificate()
 
 
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_an_expired_certificate_stops_only_the_commands_that_serve(
     certified: Callable[..., str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
