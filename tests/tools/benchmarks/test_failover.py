@@ -23,7 +23,6 @@ from tests.support.waiting import until
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-PATIENCE_S = 20.0
 OK = Reply(201, {})
 UNKNOWN = Reply(503, {"code": "OUTCOME_UNKNOWN"})
 SPENT = Reply(409, {"code": KeySpent.code})

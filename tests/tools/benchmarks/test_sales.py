@@ -182,6 +182,7 @@ def test_no_process_is_measured_without_a_buyer(monkeypatch: pytest.MonkeyPatch)
     assert {call.args[3] for call in sellers.sell.call_args_list if call.args[2] == 2} == {8}
 
 
+@pytest.mark.slow
 def test_the_next_version_that_a_rolling_deployment_brings_has_one_more_table(tmp_path: Path) -> None:
     newer = rollouts._create_newer_source(tmp_path)
     code = "from store_manager.models import MODELS; print(MODELS[-1].__table_name__, len(MODELS))"
