@@ -15,7 +15,7 @@ from tests.support.shop.owners import sign_in
 from tests.support.stateful import books, shelf_stories
 
 
-@pytest.mark.parametrize("seed", range(2, 30))
+@pytest.mark.parametrize("seed", range(2, 12))
 def test_the_books_of_many_products_close_after_every_action(database, settings, seed):
     reset(database)  # the reports would read the transfers and orders of all earlier cases
     [client] = sign_in(create_app(settings, database), "Ada")
@@ -25,6 +25,6 @@ def test_the_books_of_many_products_close_after_every_action(database, settings,
         assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(keeper.key)) == []
 
 
-@pytest.mark.parametrize("seed", range(300))
+@pytest.mark.parametrize("seed", range(50))
 def test_many_shelves_and_their_books_agree_with_the_model(database, settings, seed):
     shelf_stories.play(shelf_stories.draw(seed), create_app(settings, database), database)

@@ -1,4 +1,4 @@
-"""The store never offers more than is on the shelf, and its books are right. `stateful_books` plays 300 seeds."""
+"""The store never offers more than is on the shelf, and its books are right. `stateful_books` plays 50 seeds."""
 
 from collections import Counter
 from random import Random
