@@ -1,31 +1,52 @@
 """A shop on three machines, by the commands of docs/how-to/three-machines.md. Needs root.
 
-`make drill DRILLS=machines ARGS=-s` prints how long orders took. Each test leaves the shop whole.
+`make drill DRILLS=machines ARGS=-s` prints how long orders took. Each test leaves the shop whole, but the last one
+erases the machines, and lets the shop of `compose/shop.yml` grow onto them.
 """
 
+import shutil
 import ssl
 
 import pytest
 
+from store_manager.maintenance.backups.schedules import CHECK_EVERY_S
 from tests.support.hosting.hosts import Host
-from tests.support.hosting.three_machines import MARKS, SHOP, START_S, UP, empty_machines, install
+from tests.support.hosting.three_machines import (
+    DRILL_SETTINGS,
+    MACHINES,
+    MARKS,
+    SHOP,
+    START_S,
+    UP,
+    empty_machines,
+    install,
+)
 from tests.support.waiting import eventually, until
+
+ONE_MACHINE = "--project-name shop --file ../shop.yml"
 
 pytestmark = MARKS
 
 
 @pytest.fixture(scope="module")
-def shop():
-    with empty_machines() as shop:
-        shop.generate()
-        shop.on_each(install)
-        shop.on_each(shop.copy_folder)
-        shop.on_each(lambda host: host.compose(UP))
-        first = shop.hosts[0]
-        shop.client.tls = ssl.create_default_context(cafile=first.folder / "private/proxy/root.crt")
-        shop.client.access_key = first.compose("run --rm -T --no-deps schema keys create Marie --role owner").strip()
-        shop.wait_until_whole()
-        yield shop
+def machines():
+    with empty_machines() as machines:
+        yield machines
+
+
+@pytest.fixture(scope="module")
+def shop(machines):
+    """A fresh installation."""
+    shop = machines
+    shop.generate()
+    shop.on_each(install)
+    shop.on_each(shop.copy_folder)
+    shop.on_each(lambda host: host.compose(UP))
+    first = shop.hosts[0]
+    shop.client.tls = ssl.create_default_context(cafile=first.folder / "private/proxy/root.crt")
+    shop.client.access_key = first.compose("run --rm -T --no-deps schema keys create Marie --role owner").strip()
+    shop.wait_until_whole()
+    return shop
 
 
 def test_the_first_repair_runs_by_itself_and_nothing_is_wrong(shop):
@@ -80,6 +101,15 @@ def test_tills_sell_on_when_the_machine_with_the_address_fails(shop, number, fai
     sales.check(shop.client)
 
 
+def has_backup(host):
+    return any(host.folder.glob("backups/store*.backup"))
+
+
+def test_each_machine_makes_its_own_backup(shop):
+    wait_s = START_S + 2 * CHECK_EVERY_S  # the machines take turns, so the last one may be refused twice
+    assert eventually(lambda: all(map(has_backup, shop.hosts)), wait_s)
+
+
 def test_an_empty_machine_replaces_a_dead_one(shop):
     dead, survivor, other = shop.hosts
     with shop.selling("replacement", pause_s=2) as sales:
@@ -99,4 +129,45 @@ def test_an_empty_machine_replaces_a_dead_one(shop):
 
 
 def test_the_audit_finds_nothing_wrong(shop):
+    shop.hosts[1].compose("exec -T store store-manager audit")
+
+
+def open_on_one_machine(host, client, root):
+    file = host.folder.with_name("shop.yml")
+    file.write_text(file.read_text().replace("\nname: shop\n", "\n"))  # Compose 1, which Debian has, knows no `name`
+    file.with_name(".env").write_text(f"SHOP_ADDRESS={SHOP}\n{DRILL_SETTINGS}")
+    host.change_address(SHOP)
+    host.compose(f"{ONE_MACHINE} {UP}")
+    client.access_key = host.compose(f"{ONE_MACHINE} run --rm -T store keys create Marie --role owner").strip()
+    proxy = host.compose(f"{ONE_MACHINE} ps --quiet proxy").strip()
+    host.run("docker", "cp", f"{proxy}:/data/caddy/pki/authorities/local", root)
+    client.tls = ssl.create_default_context(cafile=root / "root.crt")
+    until(client.is_ready)
+
+
+def test_clients_keep_their_address_certificate_key_and_orders_when_one_machine_grows_to_three(machines, tmp_path):
+    shop = machines
+    shop.erase()
+    old, root = shop.hosts[0], tmp_path / "shop-root"
+    shop.on_each(install)
+    open_on_one_machine(old, shop.client, root)
+    with shop.selling("one machine") as before:
+        pass
+
+    for words in ("stop store backup", "run --rm -T backup backup /backups/move.backup", "down"):
+        old.compose(f"{ONE_MACHINE} {words}")
+    old.change_address(MACHINES[0])
+    shop.generate("--root", str(root))
+    shop.on_each(shop.copy_folder)
+    shop.on_each(lambda host: host.compose(f"{UP} cassandra"))
+    (old.folder / "backups").mkdir()
+    shutil.copy(old.folder.parent / "backups" / "move.backup", old.folder / "backups")
+    old.compose("run --rm -T backup restore /backups/move.backup --keep-keys --yes")
+    shop.on_each(lambda host: host.compose(UP))
+    shop.wait_until_whole()
+
+    assert eventually(lambda: any(map(has_backup, shop.hosts)), START_S)
+    old.power_off()
+    with shop.selling("without the old machine"):
+        before.check(shop.client)
     shop.hosts[1].compose("exec -T store store-manager audit")

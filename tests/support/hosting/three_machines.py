@@ -56,6 +56,14 @@ class Shop:
         with (host.folder / ".env").open("a") as settings:
             settings.write(DRILL_SETTINGS)
 
+    def erase(self):
+        """Leave the machines switched on, with nothing installed."""
+        shutil.rmtree(self.generated, ignore_errors=True)
+        for host in self.hosts:  # not in other threads, because a machine dies with the thread that switched it on
+            save_log(host, "erased")
+            host.lose_disk()
+            host.power_on()
+
     def on_each(self, action):
         with ThreadPoolExecutor() as pool:
             list(pool.map(action, self.hosts))
@@ -116,5 +124,5 @@ def empty_machines():
         yield Shop(hosts, work / "generated", Client(SHOP, 443, new_socket=network.socket))
 
 
-def save_log(host):
-    IMAGES.with_name(f"machine-{host.address}.log").write_text(host.compose("logs --timestamps", check=False))
+def save_log(host, name="machine"):
+    IMAGES.with_name(f"{name}-{host.address}.log").write_text(host.compose("logs --timestamps", check=False))
