@@ -6,9 +6,10 @@ from contextlib import suppress
 import urllib3
 
 
-def try_sheet(shop, spare, backups, sheet):
+def try_sheet(shop, machines, spare, backups):
     """Restore, copy the shop's `.env`, and start the trial. Call it inside `shop.selling()`."""
-    first = shop.computers[0]
+    first = machines[0]
+    sheet = first.folder / "restore-sheet.txt"
     first.type("backup")
     before = sorted(backups.iterdir())
     arguments = "--restore", backups, "--key", sheet, "--trial", "--keep-keys", "--yes", "--no-autostart"
@@ -30,7 +31,7 @@ def try_sheet(shop, spare, backups, sheet):
         assert [one["sku"] for one in products] == [one["sku"] for one in shop.call("GET", "/products")["products"]]
         assert "It makes no backup" in spare.type("backup", backups, status=1)
         shop.await_sales()
-        shop.await_protection(*shop.computers)
+        shop.await_protection(*machines)
         assert not {"NAME_TAKEN", "RESTORED_ELSEWHERE"} & set(shop.list_alarms(first))
     finally:
         spare.kill()

@@ -1,4 +1,4 @@
-"""What `machines rescue` refuses, and what it advises. No node runs: the drill `short_growth` rescues a real shop."""
+"""What `machines rescue` refuses, and what it advises. No node runs: the drill `growth_faults` rescues a real shop."""
 
 import shutil
 from dataclasses import asdict, replace
