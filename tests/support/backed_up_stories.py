@@ -6,7 +6,7 @@ from dataclasses import replace
 from store_manager.models.locations import MAIN
 from store_manager.services.system import store_id
 from tests.support import audits, backups, effect_operations
-from tests.support.database.keyspaces import own_keyspace
+from tests.support.database.keyspaces import spare_keyspace
 from tests.support.effects import Call
 from tests.support.effects.shop import Shop
 from tests.support.effects.till_records import restored_till
@@ -40,7 +40,7 @@ def checked_chain(database, settings, cassandra, folder):
     assert findings == [], findings
     key = folder / "key"
     key.write_text(SECRET)
-    with own_keyspace(database, settings, kept=cassandra.temporary) as restored:
+    with spare_keyspace(database, settings, cassandra) as restored:
         assert "Audit: 0 wrong" in backups.run(restored, "restore", folder, "--key", key, "--yes")
         stored = backups.dump(database, settings, COMPARED_AFTER_RESTORE)
         assert backups.dump(database, restored, COMPARED_AFTER_RESTORE) == stored

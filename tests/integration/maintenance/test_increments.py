@@ -23,7 +23,7 @@ from store_manager.services.printers import drawers
 from store_manager.services.shop import shop
 from store_manager.services.system import backup_records, restores
 from tests.support import backups, crashes
-from tests.support.database.keyspaces import finish_background_work, own_keyspace, used
+from tests.support.database.keyspaces import finish_background_work, spare_keyspace, used
 from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, ON_ACCOUNT, SELLER, invoice_together, open_account
@@ -31,7 +31,7 @@ from tests.support.shop.ledgers import balance
 from tests.support.shop.sale_items import as_clerk, new_item
 from tests.support.shop.tills import TillClient, configured_shop
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 @pytest.fixture
@@ -213,7 +213,7 @@ def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, s
 
     assert chain.save(keep_selling)
     (key := chain.folder / "key").write_text(SECRET)
-    with own_keyspace(database, settings, kept=cassandra.temporary) as target:
+    with spare_keyspace(database, settings, cassandra) as target:
         assert "Audit: 0 wrong" in backups.run(target, "restore", chain.folder, "--key", key, "--yes")
         with used(target):
             assert (balance(hot.product_id), balance(cold.product_id)) == ((14, 0), (14, 0))

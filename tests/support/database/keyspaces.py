@@ -21,6 +21,7 @@ from store_manager.services.shop import currencies
 from store_manager.services.stock import balances
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
+from tests.support.database import kept_node
 from tests.support.database.cassandra_fixtures import sync_new_keyspace
 from tests.support.plugins.seeds import unique_suffix
 from tests.support.waiting import PATIENCE_S, until
@@ -31,9 +32,12 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.database.sessions import PreparingSession
     from store_manager.settings import Settings
+    from tests.support.database.cassandra_fixtures import Place
 
 _prepared: defaultdict[str, dict[str, Any]] = defaultdict(dict)
 """The prepared statements of each keyspace: the same text stands for another table there."""
+
+_synced_spares: set[str] = set()
 
 
 @contextmanager
@@ -46,6 +50,27 @@ def own_keyspace(database: Database, settings: Settings, *, kept: bool = False) 
     yield own
     if not kept:
         database.raw.execute(f"DROP KEYSPACE {own.cassandra_keyspace}", timeout=120)
+
+
+@contextmanager
+def spare_keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Settings]:
+    """Settings for the second keyspace of this worker, with empty tables, such as a restore needs.
+
+    All tests share it, because a new keyspace takes seconds. A test that changes the schema needs `own_keyspace`.
+    """
+    name = f"{settings.cassandra_keyspace}_spare"
+    spare = replace(settings, cassandra_keyspace=name)
+    with used(spare):
+        if name not in _synced_spares:
+            sync_new_keyspace(database, spare)
+            _synced_spares.add(name)
+        clear(database)
+    yield spare
+    is_removed_with_node = cassandra.temporary or name.startswith(kept_node.PREFIX)
+    if not is_removed_with_node:
+        _synced_spares.remove(name)
+        del _prepared[name]
+        database.raw.execute(f"DROP KEYSPACE {name}", timeout=120)
 
 
 @contextmanager
