@@ -85,7 +85,7 @@ SINCE ?= HEAD
 check: $(FOR_TESTS)  ## Before a commit: run the linters, the quick tests, and the tests of the areas that differ from SINCE=HEAD
 	@$(BIN)/python -m tests.support.areas "$(SINCE)"
 	@$(MAKE) --no-print-directory lint
-	@$(call WITH_GROWTH_ALONE,--since="$(SINCE)" --sample $(ARGS))
+	@$(call WITH_GROWTH_ALONE,--since="$(SINCE)" $(ARGS))
 
 .PHONY: retest
 retest: $(INSTALLED)  ## Run TESTS=… within seconds, on a node that stays up until `make test-down`

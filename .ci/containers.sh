@@ -5,18 +5,18 @@ composed=''
 
 job_testcontainers() { # the store's image, and tests whose Cassandra testcontainers starts
     need_images
-    run_container_tests tests/container/test_images.py
+    run_container_tests
 }
 
-run_container_tests() { # TESTS...
-    run_tests containers --cassandra=container "$@" tests/integration/http/test_store.py
+run_container_tests() {
+    run_tests containers --cassandra=container tests/container tests/integration/http/test_store.py
 }
 
 job_images() {
     need_images
     check_files_of_compose
     start_store_of_compose
-    run_container_tests tests/container
+    run_container_tests
     drive_store_of_compose
 }
 

@@ -7,7 +7,7 @@ job_tests() {
     make --no-print-directory docs/postman/node_modules
     run_tests quick --cassandra=embedded || status=$?
     [ "$status" = 0 ] || end_part ' FAILED'
-    run_tests slow '--cassandra=embedded --tier=slow --sample' tests/{cluster,lab,browser,integration,tools,unit} \
+    run_tests slow '--cassandra=embedded --tier=slow' tests/{cluster,lab,browser,integration,tools,unit} \
         tests/drills/drill_clients.py::test_the_steps_work_in_typescript
     end_part
     return "$status"
@@ -43,7 +43,7 @@ run_tests() { # NAME OPTIONS [TESTS...]: without TESTS, the quick tier
     exec 3> >(tee "$work/tests.log")
     tee_pid=$!
     interruptible make --no-print-directory test TESTS="$*" \
-        ARGS="$options --seed=1 --fail-on-skip --durations=15 --file-durations=$durations" >&3 2>&1 3>&- || status=$?
+        ARGS="$options $quarter_options --fail-on-skip --durations=15 --file-durations=$durations" >&3 2>&1 3>&- || status=$?
     exec 3>&-
     wait "$tee_pid"
     [ "$status" != 0 ] || cat "$durations" # after a failure, the log ends with its report

@@ -3,6 +3,7 @@ name: CI
 on:
   push:
     branches: [main]
+    tags: ["v[0-9]*"]
   pull_request:
 
 permissions:
@@ -19,7 +20,7 @@ jobs:
       matrix:
         jobs: [style tests store wheel newest-python, growth images chaos short-forms]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 150
     container:
       image: debian:12
       # The checks start a container engine, whose files can't lie on the overlay of another container.
@@ -32,6 +33,9 @@ jobs:
           fetch-depth: 0 # some checks compare with released commits
           persist-credentials: false
       - name: Run the checks
+        env:
+          CI_QUARTER: ${{ github.ref_type == 'tag' && 'all' || '' }}
+          CI_SINCE: ${{ github.event.pull_request.base.sha || (!github.event.created && !github.event.forced && github.event.before) || '' }}
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           bash .ci/run ${{ matrix.jobs }}

@@ -16,7 +16,7 @@ from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site, request):

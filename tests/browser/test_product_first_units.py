@@ -4,7 +4,7 @@ import pytest
 
 from tests.support.browser.sites import unique_word
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 def books_of(site, sku):

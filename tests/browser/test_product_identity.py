@@ -11,7 +11,7 @@ from tests.support.browser.till_driver import open_counter, pay, scan
 from tests.support.shop.promotions import remove_promotions
 from tests.support.shop.tills import configured_shop
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 def test_a_till_that_was_offline_while_a_sku_changed_books_its_sale(page, site):

@@ -4,7 +4,7 @@ import pytest
 
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 CORRECT_PAYMENT = "PATCH /users/{user_id}/account/payments/{payment_id}"
 

@@ -28,6 +28,15 @@ def write_files(folder, texts):
         (folder / name).write_text(text)
 
 
+def commit(folder, at="2026-01-01T12:00Z"):
+    """Commit all files, in a new repository if there is none, and return the commit's hash."""
+    author = ("-c", "user.name=A", "-c", "user.email=a@b.example")
+    environment = os.environ | {"GIT_COMMITTER_DATE": at}
+    for words in (["init", "-q"], ["add", "."], [*author, "commit", "-qm."]):
+        subprocess.run(["git", *words], cwd=folder, env=environment, check=True)
+    return subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=folder, text=True).strip()
+
+
 def environment_for(folder):
     """Return variables with which any pytest loads these plugins and no others, and takes a lock of its own."""
     return {name: os.environ.get(name, "") for name in ("PATH", "LD_LIBRARY_PATH")} | {

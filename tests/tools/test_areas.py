@@ -1,13 +1,11 @@
 """Which tests `make check` runs for a change."""
 
-import subprocess
-
 import pytest
 
 from tests.support import areas
 from tests.support.effect_operations import AREAS
 from tests.support.hosting.cluster_commands import ROOT
-from tests.support.toy_projects import run_pytest, run_python, write_files
+from tests.support.toy_projects import commit, run_pytest, run_python, write_files
 
 needs_git = pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs a clone, not an archive")
 
@@ -32,7 +30,7 @@ FILES = {
     "tests/integration/stock/test_stock.py": "def test_stock(): pass",
     "tests/integration/mail/test_mail.py": "def test_mail(): pass",
     "tests/integration/test_operations.py": (
-        "import pytest\n@pytest.mark.repeats\n@pytest.mark.area('mail')\ndef test_operation_of_mail(): pass"
+        "import pytest\n@pytest.mark.rotates\n@pytest.mark.area('mail')\ndef test_operation_of_mail(): pass"
     ),
 }
 
@@ -60,15 +58,6 @@ def project(tmp_path):
     return tmp_path
 
 
-def commit(folder):
-    for words in (
-        ["init", "-q"],
-        ["add", "."],
-        ["-c", "user.name=A", "-c", "user.email=a@b.example", "commit", "-qm."],
-    ):
-        subprocess.run(["git", *words], cwd=folder, check=True)
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("changed", "tests"),
@@ -81,7 +70,16 @@ def commit(folder):
 )
 def test_a_change_runs_the_quick_tests_and_those_of_its_area(project, changed, tests):
     write_files(project, changed)
-    assert set(run_pytest(project, "--since=HEAD", "--sample").passed) == {"quick", *tests}
+    assert set(run_pytest(project, "--since=HEAD").passed) == {"quick", *tests}
+
+
+@pytest.mark.slow
+def test_a_changed_file_of_tests_runs_outside_its_quarter(project):
+    options = ("--quarter=2", "--changed-since=HEAD")
+    assert "operation_of_mail" not in run_pytest(project, *options).passed
+    with (project / "tests/integration/test_operations.py").open("a") as file:
+        file.write("  # changed")
+    assert "operation_of_mail" in run_pytest(project, *options).passed
 
 
 def test_a_moved_file_concerns_both_areas_also_after_its_commit(project):

@@ -1,6 +1,8 @@
 """Which tests a run chooses, in which order and with which input it runs them, and what its last lines say."""
 
 import re
+from collections import Counter
+from itertools import chain
 
 import pytest
 
@@ -65,31 +67,22 @@ def test_it(container): print("\\nDREW", container)
     assert first != second
 
 
-def test_a_sample_keeps_a_part_of_the_repetitions_and_every_other_test(tmp_path):
-    source = """
-def test_first(): pass
-@pytest.mark.repeats
-@pytest.mark.parametrize("number", range(40))
-def test_again(number): pass
-"""
+def test_the_four_quarters_together_are_everything_with_any_seed(tmp_path):
+    forty_tests = '@pytest.mark.parametrize("number", range(40))\ndef test_{}(number): pass\n'
+    files = {
+        "always": "def test_always(): pass",
+        "cases": f"@pytest.mark.rotates\n{forty_tests.format('case')}",
+        "whole": f"pytestmark = pytest.mark.rotates\n{forty_tests.format('whole')}",
+    }
+    toy_projects.write_files(
+        tmp_path, {f"tests/integration/test_{name}.py": f"import pytest\n{source}" for name, source in files.items()}
+    )
+    everything = toy_projects.run_pytest(tmp_path).passed
+    runs = [toy_projects.run_pytest(tmp_path, f"--quarter={n}", f"--seed={n}").passed for n in (1, 2, 3, 4)]
 
-    def passed(*options):
-        return set(run_pytest(tmp_path, source, *options, folder="integration").passed)
-
-    sample = passed("--sample")
-    assert "first" in sample
-    assert 1 < len(sample) < 20
-    assert passed("--sample", "--seed=2") != sample
-    assert len(passed()) == 41
-
-
-def test_a_sample_keeps_a_file_of_repetitions_whole_or_not_at_all(tmp_path):
-    source = """
-pytestmark = pytest.mark.repeats
-@pytest.mark.parametrize("number", range(40))
-def test_again(number): pass
-"""
-    assert len(run_pytest(tmp_path, source, "--sample", folder="integration").passed) in (0, 40)
+    assert Counter(chain(*runs)) == Counter(everything) + Counter(always=3)
+    assert all(0 < sum(name.startswith("case") for name in run) < 20 for run in runs)
+    assert sorted(sum(name.startswith("whole") for name in run) for run in runs) == [0, 0, 0, 40]
 
 
 def test_a_test_without_a_database_starts_at_noon_or_at_the_chosen_time(tmp_path):

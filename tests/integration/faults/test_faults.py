@@ -18,11 +18,11 @@ def server(settings, database):
 
 
 def with_marks(case):
-    """`--sample` keeps the cases of `ALWAYS_PLAYED`, and a part of all other cases."""
+    """Each run of CI plays the cases of `ALWAYS_PLAYED`, and a quarter of the others."""
     operation = case.partition("-")[0]
     marks = [pytest.mark.area(AREAS[operation]), pytest.mark.area("fault_sweep")]
     if case not in ALWAYS_PLAYED:
-        marks.append(pytest.mark.repeats)
+        marks.append(pytest.mark.rotates)
     if case == "make_sale":
         marks.append(pytest.mark.quick)
     return pytest.param(case, marks=marks)

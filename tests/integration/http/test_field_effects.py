@@ -58,7 +58,7 @@ def check(app, operation, case):
     return {field for call in calls for field in call.vary}
 
 
-@pytest.mark.repeats
+@pytest.mark.rotates
 @pytest.mark.area("test_tools")
 @pytest.mark.parametrize(
     "operation", [pytest.param(name, marks=pytest.mark.area(AREAS[name])) for name in sorted({*OPERATIONS, *CASES})]

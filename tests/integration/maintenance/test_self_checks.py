@@ -22,7 +22,7 @@ from tests.support.servers.mail_servers import with_settings
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop import shops
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 @pytest.fixture

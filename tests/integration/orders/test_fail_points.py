@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
     from tests.support.database.cassandra_fixtures import Place
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 @pytest.fixture(scope="module")

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from tests.support.shop.locations import chain_of_shops
 from tests.support.stateful.books import note_moment
 from tests.support.stories import SEEDS, Shop, compare
 
-pytestmark = pytest.mark.repeats
+pytestmark = pytest.mark.rotates
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -81,7 +81,7 @@ def pytest_addoption(parser):
         "--order-seed",
         type=int,
         default=DEFAULT_SEED,
-        help="choose the order of the tests, their ids, and the cases of `--sample`",
+        help="choose the order of the tests, and their ids",
     )
 
 

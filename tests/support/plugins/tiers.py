@@ -3,8 +3,8 @@
 A test without a database is quick, unless it has the mark `slow`. Any other test is slow, unless it has the mark
 `quick`. The mark of a test counts before that of its file.
 
-A slow test that only varies another one has the mark `repeats`. `.ci/run` and `make check` run a quarter of those,
-which the seed chooses.
+All tests don't fit the budget of `.ci/run`. So costly slow tests have the mark `rotates`, which puts each into one of
+four quarters by its name. A run with `--quarter` leaves out the other three, except in files that have changed.
 """
 
 import random
@@ -14,25 +14,28 @@ import pytest
 from tests.support import areas
 from tests.support.plugins.folders import WITHOUT_DATABASE, folder_of
 
-SAMPLED_SHARE = 0.25
-"""The part of the tests with the mark `repeats` that `--sample` keeps."""
+QUARTERS = (1, 2, 3, 4)
 
 CHANGE = pytest.StashKey[areas.Change]()
+CHANGED_PATHS = pytest.StashKey[frozenset[str]]()
 
 
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=("quick", "slow"), help="run only the tests of `make test`, or only the others")
     parser.addoption("--since", metavar="COMMIT", help="run the quick tests, and those of the areas that have changed")
-    parser.addoption("--sample", action="store_true", help="run only a quarter of the tests with the mark `repeats`")
+    parser.addoption("--quarter", type=int, choices=QUARTERS, help="of the tests that rotate, run only this quarter")
+    parser.addoption("--changed-since", metavar="COMMIT", help="beside the quarter, run the files that have changed")
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: `make test` leaves it out, because it takes over a second")
     config.addinivalue_line("markers", "quick: `make test` runs it on Cassandra, because it shows the usual case")
-    config.addinivalue_line("markers", "repeats: it varies another test, so `--sample` may leave it out")
+    config.addinivalue_line("markers", "rotates: it is costly, so `.ci/run` runs it in one of four quarters")
     config.addinivalue_line("markers", "area(name): it tests this area, in a file that tests all areas")
     if config.option.since:
         config.stash[CHANGE] = areas.find_change(config.rootpath, config.option.since)
+    commit = config.option.changed_since
+    config.stash[CHANGED_PATHS] = areas.list_changed(config.rootpath, commit) if commit else frozenset()
 
 
 def pytest_ignore_collect(collection_path, config):
@@ -55,25 +58,32 @@ def is_chosen(item, config):
     tier = tier_of(item)
     if config.option.tier not in (None, tier):
         return False
-    if tier == "quick":
+    return tier == "quick" or (is_concerned(item, config) and has_its_turn(item, config))
+
+
+def is_concerned(item, config):
+    """Tell whether a test belongs to what has changed since `--since`, by its file or by its mark `area`."""
+    if CHANGE not in config.stash:
         return True
-    if change := config.stash.get(CHANGE, None):
-        # A test that is marked with a changed area is not left to the sample.
-        marked_areas = {mark.args[0] for mark in item.iter_markers("area")}
-        if marked_areas & change.areas:
-            return True
-        if not change.needs(item.nodeid.partition("::")[0]):
-            return False
-    return not config.option.sample or is_in_sample(item, config)
+    change = config.stash[CHANGE]
+    marked_areas = {mark.args[0] for mark in item.iter_markers("area")}
+    return bool(marked_areas & change.areas) or change.needs(file_of(item))
 
 
-def is_in_sample(item, config):
-    """A file with the mark `repeats` runs whole or not at all, and always if `--since` finds its area changed."""
-    for marked, _ in item.iter_markers_with_node("repeats"):
-        if isinstance(marked, pytest.Module) and CHANGE in config.stash:
-            continue
-        return random.Random(f"{config.option.seed} {marked.nodeid}").random() < SAMPLED_SHARE
-    return True
+def has_its_turn(item, config):
+    if config.option.quarter is None or file_of(item) in config.stash[CHANGED_PATHS]:
+        return True
+    return quarter_of(item) in (None, config.option.quarter)
+
+
+def quarter_of(item):
+    """Return None for a test that always runs. The tests of a marked file share their quarter, for their fixtures."""
+    marked = next((node for node, _ in item.iter_markers_with_node("rotates")), None)
+    return marked and random.Random(marked.nodeid).choice(QUARTERS)
+
+
+def file_of(item):
+    return item.nodeid.partition("::")[0]
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)  # below the list of failures

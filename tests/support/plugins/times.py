@@ -2,7 +2,7 @@
 
 A test without a database starts at noon. Any other test has the machine's time, because Cassandra has it too.
 
-`--start-at=23:45` chooses another hour than noon, and `make drill DRILLS=seeds` tries several.
+`--start-at=23:45` chooses another hour than noon, and `.ci/run` has one for each quarter.
 """
 
 import time

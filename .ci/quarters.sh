@@ -1,0 +1,33 @@
+# shellcheck shell=bash
+# Chooses the quarter of the tests with the mark `rotates`, and the seed and the hour that go with it.
+
+readonly start_times=(12:00 00:01 23:45 05:30) # of the tests without a database, in UTC
+readonly recent_hours=4
+
+choose_quarter() { # sets $quarter_options for pytest, and says in the summary what they are
+    local hash own quarter since
+    hash=$(git rev-parse HEAD:store_manager) || fail 'the tests need a clone, not an archive'
+    own=$((16#${hash:0:8} % 4 + 1))
+    quarter=${CI_QUARTER:-$own}
+    case $quarter in
+    all) quarter_options=$(seed_and_time_of "$own") ;;
+    [1-4])
+        since=$(find_former_commit)
+        quarter_options="$(seed_and_time_of "$quarter") --quarter=$quarter --changed-since=$since"
+        ;;
+    *) fail "CI_QUARTER is 1, 2, 3, 4 or all, not $quarter" ;;
+    esac
+    note "Quarter: $quarter ($quarter_options)"
+}
+
+seed_and_time_of() { echo "--seed=$1 --start-at=${start_times[$1 - 1]}"; } # QUARTER
+
+find_former_commit() { # the test files that differ from it run whole
+    if [ -n "${CI_SINCE:-}" ]; then
+        git rev-parse --verify --quiet "$CI_SINCE^{commit}" || fail "CI_SINCE names no commit: $CI_SINCE"
+        return
+    fi
+    local before=$(($(git log -1 --format=%ct) - recent_hours * 3600))
+    # In a history without such a commit, every file is new.
+    git rev-list -1 --first-parent --before="@$before" HEAD | grep . || git hash-object -t tree /dev/null
+}
