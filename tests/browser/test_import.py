@@ -16,7 +16,11 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     rows = [f"{known['sku']};<b>Mug</b>;4,35", f"{same['sku']};{same['name']};4,35", f"{new};Lampe;1 234,50 $;7"]
     file.write_text("\n".join(["Réf;Nom;Prix;Stock;Couleur", *rows, f"{unique_word()};Tasse;5 €"]), "cp1252")
     page.open("/import", width=390)
-    preview(page, file)
+    send(page, file)
+    page.see("The file is not in UTF-8, from line 1 on.", "macintosh: RÈf, Ä")
+    page.check("import-encoding")
+    page.click("windows-1252: Réf, €")
+    page.click(CONFIRM)
     page.see("New 1 Changed 1 Unchanged 1 To correct 1", "not imported: E “Couleur”", "C5 “5 €” is not in")
     page.see("Nom: Cup → <b>Mug</b>", "new: Lampe, 1234.50, 7 in stock")
     page.check("import-preview")
@@ -58,9 +62,12 @@ def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_previ
 
 def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):
     tea, file = site.product(name="Thé"), tmp_path / "prix.csv"
-    file.write_text(f"SKU,Nom,Prix\n{tea['sku']},Thé 2.0,18.00\n{unique_word()},Bol 1.5,7.25\n")
+    file.write_text(f"SKU,Nom,Prix\n{tea['sku']},Thé 2.0,18.00\n{unique_word()},Bol 1.5,7.25\n", "macintosh")
     page.open("/office#/import", language="fr")
     page.fill("Choisir un fichier", file)
+    page.see("Encodage des accents")
+    page.check("import-encoding-french")
+    page.click("macintosh : Thé")
     page.see("Ce fichier est lu comme")
     page.check("import-layout-french")
     page.click("Confirmer et voir l\u2019aperçu")

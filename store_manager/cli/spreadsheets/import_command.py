@@ -137,7 +137,7 @@ def _read_by_row(_context: click.Context, option: click.Parameter, given: tuple[
 @click.option("--leave-out", multiple=True, metavar="ROW", type=click.IntRange(1), help="Do not import this row.")
 @click.option("--decimal", type=click.Choice(DECIMAL_SIGNS), help="The decimal sign, if 1,234 is unclear.")
 @click.option("--dates", type=click.Choice(DATE_ORDERS), help="The order of day and month, if 01/02/2026 is unclear.")
-@click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it can't be detected.")
+@click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it is not UTF-8.")
 @click.option("--sheet", help="Which sheet of a workbook to read, if several have a table.")
 @click.option("--replace-stock", is_flag=True, help="Let the stock in a file of products replace existing counts.")
 @click.option(
@@ -269,7 +269,7 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
                 orders = options["orders"] and stack.enter_context(options["orders"].open("rb"))
                 sheet = reading.read(source, target, hints=_hints_of(options, settings), limits=LIMITS, orders=orders)
         except SpreadsheetUnreadable as error:
-            if "columns" not in error.details:
+            if error.details.keys().isdisjoint(("columns", "choices")):
                 raise
             import_questions.ask(error, options, may_ask=may_ask)
             continue

@@ -1,4 +1,4 @@
-"""What `store-manager import` asks about a file: what it is, and which column is which field."""
+"""What `store-manager import` asks about a file: its encoding, what it is, and which column is which field."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def ask(error: SpreadsheetUnreadable, options: dict[str, Any], *, may_ask: bool)
     When the user confirms the kind and the columns, the option `is_confirmed` is set.
     """
     details: dict[str, Any] = error.details
-    can_edit = may_ask and has_terminal() and details["reason"] not in _OF_OPTIONS and not _is_about_goods(details)
+    can_edit = may_ask and has_terminal() and details["reason"] not in _OF_OPTIONS and _is_about_columns(details)
     if not (can_edit or (may_ask and details.get("choices"))):
         raise refusal_error(error)
     _say("\n".join([error.message, *_list_choices(details)]))
@@ -67,12 +67,12 @@ def _list_choices(details: dict[str, Any]) -> list[str]:
     return [f"  {number}. {one['label']} ({_options_of(one, details)})" for number, one in choices]
 
 
-def _is_about_goods(details: dict[str, Any]) -> bool:
-    return any("goods" in one for one in details.get("choices", ()))
+def _is_about_columns(details: dict[str, Any]) -> bool:
+    return not any("goods" in one or "encoding" in one for one in details.get("choices", ()))
 
 
 def _describe_options(details: dict[str, Any]) -> str:
-    if _is_about_goods(details):
+    if not _is_about_columns(details):
         return ""
     lines = [f"Columns: {', '.join(map(_name_of, details['columns']))}"]
     lines.append(f"Say what the file is with --as: {', '.join(details['kinds'])}.")
@@ -94,6 +94,7 @@ def _choose_answer(details: dict[str, Any], options: dict[str, Any], *, can_edit
         options["kind"] = chosen["kind"] or options["kind"]
         options["named"] |= chosen["columns"]
         options["goods"] = chosen.get("goods", options["goods"])
+        options["encoding"] = chosen.get("encoding", options["encoding"])
     return bool(number <= len(choices))
 
 
@@ -189,6 +190,8 @@ def _label(key: str) -> str:
 
 def _options_of(choice: dict[str, Any], details: dict[str, Any]) -> str:
     """Return the options that give an answer. A column goes by its header, unless another column has the same."""
+    if "encoding" in choice:
+        return f"--encoding {choice['encoding']}"
     headers = {f"@{one['letter']}": one["header"] for one in details["columns"]}
     words = ["--as", choice["kind"]] if choice["kind"] else []
     words += ["--goods", choice["goods"]] if "goods" in choice else []

@@ -24,7 +24,7 @@ TEXTS = Path(__file__).parents[2] / "web" / "texts"
 LANGUAGES = ("en", "fr")
 
 MAX_SHOWN = 200
-"""How many characters of a value a sentence repeats."""
+"""How many characters of a value a sentence repeats. The `words` that tell encodings apart are all shown."""
 
 
 class Fault(Exception):
@@ -52,13 +52,14 @@ class Fault(Exception):
 
 @dataclass(frozen=True)
 class Choice:
-    """An answer to a question: its sentence, and the kind, the fields of columns or the goods that the user names."""
+    """An answer to a question: its sentence, and the kind, columns, goods or encoding that the user names."""
 
     sentence: str
     kind: str | None
     columns: Mapping[str, str] = field(default_factory=dict)
     values: Mapping[str, str] = field(default_factory=dict)
     goods: str | None = None
+    encoding: str | None = None
 
 
 class Question(Fault):
@@ -73,6 +74,7 @@ class Question(Fault):
         self.details["choices"] = [
             {"label": _say(one.sentence, one.values, language), "kind": one.kind, "columns": one.columns}
             | ({"goods": one.goods} if one.goods else {})
+            | ({"encoding": one.encoding} if one.encoding else {})
             for one in self.choices
         ]
         return super().as_error(language)
@@ -101,7 +103,7 @@ def _read_texts(name: str) -> dict[str, str]:
 
 
 def _say(sentence: str, values: Mapping[str, object], language: str) -> str:
-    texts = {name: _shorten(str(value)) for name, value in values.items()}
+    texts = {name: str(value) if name == "words" else _shorten(str(value)) for name, value in values.items()}
     for name in texts.keys() & {"kind", "field"}:
         texts[name] = " / ".join(read_labels(language).get(f"{name}_{one}", one) for one in texts[name].split())
     return sentences(language)[sentence].format(**texts)

@@ -16,9 +16,8 @@ from uuid import UUID
 
 from store_manager.services.spreadsheets import invoiced_goods
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.formats import csv_tables, invoices, workbooks
+from store_manager.services.spreadsheets.formats import csv_tables, encodings, invoices, workbooks
 from store_manager.services.spreadsheets.formats.cells import is_empty
-from store_manager.services.spreadsheets.formats.encodings import find_encoding
 from store_manager.services.spreadsheets.joined_tables import JoinedTable
 from store_manager.services.spreadsheets.layout import confirmation, kinds
 from store_manager.services.spreadsheets.layout.headers import HeaderRow, find_header
@@ -95,6 +94,8 @@ def read(
         if orders is not None:
             hints = replace(hints, kind=hints.kind or kinds.PURCHASES)
             header, notes = _join(header, orders, hints, limits, target.currency)
+        if hints.encoding in encodings.OLDER and encoding not in (None, hints.encoding):
+            notes.append(Fault("is_unicode", encoding=encoding, named=hints.encoding))
         layout = confirmation.find_layout(header, hints, target)
         with _explained(layout):
             layout = confirmation.require_decisions(layout, hints, target)
@@ -153,9 +154,7 @@ def _open(file: BinaryIO, hints: Hints, limits: Limits, currency: str) -> tuple[
         return None, workbooks.find_tables(file, limits)
     if start.lstrip().startswith((b"{\\rtf", b"<")):
         raise Fault("other_program")
-    encoding = hints.encoding or find_encoding(file)
-    if encoding == "utf-16" and not start.startswith((b"\xff\xfe", b"\xfe\xff")):
-        encoding = "utf-16-be" if start[::2].count(0) > start[1::2].count(0) else "utf-16-le"
+    encoding = encodings.require_encoding(file, hints.encoding)
     return encoding, csv_tables.find_tables(file, encoding)
 
 

@@ -33,7 +33,7 @@ pytestmark = pytest.mark.usefixtures("database")
 def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: Path) -> None:
     known, new, wrong = shops.new_product(name="Souris"), shops.new_key(), shops.new_key()
     file = tmp_path / "Printemps.csv"
-    file.write_text(f"Réf;Nom;Prix\n{known.sku};Rat;31,99\n{new};Lampe;1 234,50 $\n{wrong};Tasse;5 €\n", "cp1252")
+    file.write_text(f"Réf;Nom;Prix\n{known.sku};Rat;31,99\n{new};Lampe;1 234,50 $\n{wrong};Tasse;5 €\n", "utf-8")
     looked = run("import", str(file), input="n\n")
     assert f"row 2 {known.sku}: name Souris -> Rat, price 29.99 -> 31.99" in looked.stdout
     assert f"row 3 {new}: new, Lampe, 1234.50" in looked.stdout
@@ -377,6 +377,17 @@ def test_an_option_says_how_an_unclear_cell_is_read(run, content, option, field,
     done = run("import", "file.csv", "--yes", *option.split())
     assert done.exit_code == 0, done.output
     assert str(getattr(find_product(sku), field)).split()[0] == value
+
+
+def test_the_command_asks_for_the_encoding_and_a_script_is_told_the_option(run):
+    sku = shops.new_key()
+    Path("file.csv").write_text(f"SKU;Name;Price\n{sku};MASŁO EXTRA;7,50\n", "windows-1250")
+    for refused in (run("import", "file.csv", "--yes"), run("import", "file.csv", input="")):
+        assert "4. windows-1250: MASŁO (--encoding windows-1250)" in refused.output
+        assert (refused.exit_code, is_sold(sku)) == (1, False)
+    done = run("import", "file.csv", input="4\ny\n")
+    assert "read as windows-1250" in done.stdout
+    assert (done.exit_code, find_product(sku).name) == (0, "MASŁO EXTRA")
 
 
 def test_only_the_named_sheet_of_a_workbook_is_imported(run):

@@ -296,7 +296,6 @@ def test_a_variant_to_correct_brings_the_row_with_its_name():
 
 def test_csv_faults_name_their_cause():
     assert refusal_of(f"sku,name¶A1,{'x' * 140_000}") == "cell_too_long"
-    assert picked("sku,price\nA1,2".encode("utf-16-be"), "price", encoding="utf-16") == "2"
 
 
 HEADERS = "SKU,Name,Price,Stock,Location,Handle,Option1 Value,Parent,Type,EAN,Sale price,Sale end,ID,Status,Unit,Phone"

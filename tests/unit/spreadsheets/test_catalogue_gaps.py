@@ -4,12 +4,9 @@ import io
 from decimal import Decimal
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as some
 
 from store_manager.models.products import Product
 from store_manager.services.spreadsheets import corrections
-from store_manager.services.spreadsheets.formats import encodings
 from store_manager.services.spreadsheets.options import Target
 from tests.support.spreadsheets import read, refusal_of, store_of, values_of, wrong_of
 
@@ -162,25 +159,11 @@ def test_a_corrected_row_keeps_its_sku(content):
     assert values_of(file.getvalue().replace(",ask,", ",7,")) == values_of(content.replace("ask", "7"))
 
 
-def test_damaged_accents_are_restored_or_noted():
-    content = "CÃ³digo,Nome,PreÃ§o¶A,CafÃ© dâ€™or,2¶B,Caf\ufffd,3"
-    assert skus_of(content) == {"Café d\u2019or": "A", "Caf\ufffd": "B"}
-    assert all(text in notes_of(content) for text in ("restored", "taken as it stands"))
-    assert "taken as it stands" in notes_of(f"{OTHER}A,\u0e40\u0e19\x81,2,")
-
-
-@pytest.mark.parametrize(
-    ("name", "encoding"), [("PEQUEñAS", "windows-1252"), ("Süße Größe", "windows-1252"), ("CRÈME BRÛLÉE", "macintosh")]
-)
-def test_an_older_encoding_is_found_for_capitals_and_other_languages(name, encoding):
-    assert skus_of(f"sku,name,price\nA,{name},2".encode(encoding)) == {name: "A"}
-
-
-@settings(derandomize=True, max_examples=60, deadline=None)
-@given(some.text("ab éèçñãßœ€ạ»"))
-def test_misread_text_is_mended_and_other_text_stays(text):
-    assert encodings.mend(text.encode().decode("windows-1252")) == text
-    assert encodings.mend(text) == text
+@pytest.mark.parametrize("name", ["CafÃ© dâ€™or", "Caf\ufffd", "\u0e40\u0e19\x81"])
+def test_a_name_that_another_program_has_damaged_is_taken_as_it_stands_with_a_note(name):
+    content = f"{OTHER}A,{name},2,"
+    assert skus_of(content) == {name: "A"}
+    assert "taken as it stands" in notes_of(content)
 
 
 @pytest.mark.parametrize(

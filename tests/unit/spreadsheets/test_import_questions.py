@@ -38,6 +38,17 @@ def test_a_kind_is_chosen_by_its_name(answer):
     assert answer("kind", "counted stock")[0]["kind"] == "stock"
 
 
+def test_on_a_terminal_the_question_about_the_encoding_offers_only_encodings(monkeypatch):
+    monkeypatch.setattr(import_questions, "has_terminal", lambda: True)
+    with pytest.raises(SpreadsheetUnreadable) as caught:
+        read("SKU,Name,Price\nA1,Café,9.00".encode("windows-1252"))
+    options = {"kind": None, "named": {}, "goods": None, "encoding": None}
+    with CliRunner().isolation(input="7\n1\n") as (_, shown, *_):
+        import_questions.ask(caught.value, options, may_ask=True)
+        assert "from the list, 1 to 6" in shown.getvalue().decode()
+    assert options["encoding"] == "windows-1252"
+
+
 def test_yes_confirms(answer):
     assert answer("y")[0]["is_confirmed"]
 

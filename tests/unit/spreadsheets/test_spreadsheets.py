@@ -40,19 +40,6 @@ repeatable = settings(derandomize=True, max_examples=30, deadline=None)
 # As programs save CSV
 
 
-@pytest.mark.parametrize(
-    "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "windows-1252", "macintosh", "cp850"]
-)
-def test_the_encoding_is_found(encoding: str) -> None:
-    assert values_of(CATALOGUE.encode(encoding)) == PRODUCTS
-
-
-def test_an_encoding_that_can_t_be_told_has_to_be_named() -> None:
-    content = "sku;name;price\nA-1;crème;12,50\n".encode("cp850")
-    assert refusal_of(content) == "unknown_encoding"
-    assert values_of(content, encoding="cp850")[0]["name"] == "crème"
-
-
 @pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r", "\r\r\n"])
 @pytest.mark.parametrize("separator", [";", "\t", "|"])
 def test_separator_and_line_ends_are_found(line_end: str, separator: str) -> None:
@@ -218,7 +205,6 @@ def test_text_stays_text() -> None:
 
 def test_characters_that_were_damaged_before_are_named() -> None:
     assert wrong_of("sku;name;price\nA-1;CafÃ©;5\nB-2;Caf\ufffd;5\n") == [("B2", "garbled"), ("B3", "garbled")]
-    assert wrong_of(CATALOGUE.encode().replace("Café".encode(), b"Caf\xe9")) == [("B2", "garbled")]
 
 
 # Rows

@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import csv
-import io
 import re
 from dataclasses import dataclass
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.formats.encodings import open_text
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from typing import BinaryIO
+    from typing import BinaryIO, TextIO
 
     from store_manager.services.spreadsheets.formats.cells import Cell
 
 SEPARATORS = (",", ";", "\t", "|")
+
+_BYTE_ORDER_MARKS = re.compile("^(?:\ufeff|ï»¿)+")
+"""The second form is a mark that a program has taken for text, and saved again."""
 
 _NAMED_SEPARATOR = re.compile(r'"?sep=(.)"?\s*', re.IGNORECASE)
 """The first line of some files, which Excel heeds and does not show."""
@@ -33,33 +37,29 @@ class CsvTable:
 
     def read_rows(self) -> Iterator[tuple[int, list[Cell]]]:
         """Yield the rows with their numbers, as spreadsheet programs count them. Raises Fault."""
-        self.file.seek(0)
-        text = io.TextIOWrapper(self.file, self.encoding, errors="replace", newline="")
         number = 0
         try:
-            first = text.readline()
-            if _NAMED_SEPARATOR.fullmatch(first) is None:
-                text.seek(0)
-            # Some programs align their columns with spaces, also behind a closing quotation mark.
-            padding = re.compile(rf'(?<!")("(?:"")*+) ++(?={re.escape(self.separator)}|\r?$)')
-            lines = (padding.sub(r"\1", line) if '" ' in line else line for line in text)
-            is_spaced = first.count(f"{self.separator} ") == first.count(self.separator) > 0
-            # Strict: otherwise a quotation mark that is not closed would silently swallow the rows after it.
-            rows = csv.reader(lines, delimiter=self.separator, strict=True, skipinitialspace=is_spaced)
-            for number, row in enumerate(rows, 1):
-                yield number, list(row)
+            with open_text(self.file, self.encoding) as text:
+                for number, row in enumerate(self._split(text), 1):
+                    yield number, list(row)
         except csv.Error as error:
             if "field limit" in str(error):
                 raise Fault("cell_too_long", row=number + 1, limit=f"{csv.field_size_limit():,}") from error
             raise Fault("quotes", row=number + 1) from error
-        finally:
-            text.detach()  # the file stays open
+
+    def _split(self, text: TextIO) -> Iterator[list[str]]:
+        first = _BYTE_ORDER_MARKS.sub("", text.readline())
+        table = text if _NAMED_SEPARATOR.fullmatch(first) else chain([first], text)
+        # Some programs align their columns with spaces, also behind a closing quotation mark.
+        padding = re.compile(rf'(?<!")("(?:"")*+) ++(?={re.escape(self.separator)}|\r?$)')
+        lines = (padding.sub(r"\1", line) if '" ' in line else line for line in table)
+        is_spaced = first.count(f"{self.separator} ") == first.count(self.separator) > 0
+        # Strict: otherwise a quotation mark that is not closed would silently swallow the rows after it.
+        return csv.reader(lines, delimiter=self.separator, strict=True, skipinitialspace=is_spaced)
 
 
 def find_tables(file: BinaryIO, encoding: str) -> list[CsvTable]:
     """Return the file as it reads with each separator, or with the one that it names itself."""
-    file.seek(0)
-    text = io.TextIOWrapper(file, encoding, errors="replace", newline="")
-    named = _NAMED_SEPARATOR.fullmatch(text.readline(100))
-    text.detach()
+    with open_text(file, encoding) as text:
+        named = _NAMED_SEPARATOR.fullmatch(_BYTE_ORDER_MARKS.sub("", text.readline(100)))
     return [CsvTable(file, encoding, separator) for separator in ([named[1]] if named else SEPARATORS)]

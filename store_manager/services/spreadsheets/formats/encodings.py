@@ -1,137 +1,122 @@
-"""Finds the encoding of a CSV file.
+"""The encoding of a text file: it is Unicode, or a person says what it is.
 
-Most files have a byte-order mark or are UTF-8. The others are in an older encoding of a spreadsheet program. Words with
-accents show which one: only the right one gives *Café*, the others give *CafÈ* and *CafÚ*. Detectors for all languages,
-such as charset-normalizer, are often wrong about files with so few accents.
+Nothing is guessed. The same bytes are *Café* in one older encoding and *CafÈ* in another, and a wrong guess would
+damage names in silence.
 """
 
 from __future__ import annotations
 
 import codecs
+import io
 import re
+from contextlib import contextmanager
+from functools import partial
 from typing import TYPE_CHECKING
 
-from store_manager.services.spreadsheets.faults import Fault
+import webencodings  # type: ignore[import-untyped]
+
+from store_manager.services.spreadsheets.faults import Choice, Fault, Question
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from typing import BinaryIO
+    from typing import BinaryIO, TextIO
 
-USUAL_OLD = "windows-1252"
-"""As Excel on Windows writes CSV in French and English."""
+OLDER = ("windows-1252", "macintosh", "cp850", "windows-1250", "windows-1251", "iso-8859-15")
+"""The usual encodings before Unicode. The first is that of Excel's plain CSV in French and English."""
 
-OLD = (USUAL_OLD, "macintosh", "cp850")
-"""The older encodings that are recognised: those of Excel on Windows, on a Mac, and for MS-DOS."""
+_UTF_16 = ("utf-16le", "utf-16be")
 
-ENCODINGS = ("utf-8", "utf-16", *OLD, "windows-1250", "iso-8859-15")
-"""The encodings that people can name."""
+ENCODINGS = ("utf-8", "utf-16", *_UTF_16, *OLDER)
+"""The encodings that people can name. `utf-16` means `utf-16le`."""
 
-_MARKS = (
-    (codecs.BOM_UTF8, "utf-8-sig"),
-    (codecs.BOM_UTF32_LE, "utf-32"),  # before UTF-16, whose mark it begins with
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
+_CP850 = webencodings.Encoding("cp850", codecs.lookup("cp850"))
+"""The library has only the encodings of the web."""
 
-_CHUNK = 1 << 20
-_SAMPLE = 4096
-_MAX_WORDS = 2000
-"""How many different words with accents are compared."""
+_CHUNK_BYTES = 1 << 16
+_UTF_16_SHOWN_BYTES = 80
 
-_ACCENTED = re.compile(rb"[^\s;,|\"]*[\x80-\xff][^\s;,|\"]*")
-_NOT_ASCII = re.compile(r"[^\x00-\x7f]")
-_LETTERS = re.compile(r"[^\W\d_]+")
-_CAPITALS = re.compile("[A-Z]{2,}")
-"""Some programs leave letters with accents small when they write capitals."""
+_NUL_IN_FIRST_LINE = re.compile("[^\r\n]*[\r\n]?\x00")
+"""UTF-16 without a byte order mark can be valid in other encodings, with a NUL beside each letter."""
 
-_USUAL_LETTERS = frozenset("àâäáãçéèêëíîïñóôöõúùûüÿœæß")
-_USUAL_SIGNS = frozenset("\u2019\u2018\u201c\u201d«»\u2013—…€£°•©®™²³½¼±µºª\u00a0\u202f")
-_INSIDE_WORDS = frozenset("\u2019\u2018")
-_SINGLE = frozenset("àôÀÔ")
-
-_BYTES = {sign: byte for byte in range(0x80, 0xA0) if (sign := bytes([byte]).decode(USUAL_OLD, "ignore"))}
-_NEXT_BYTE = f"[\x80-\xbf{''.join(_BYTES)}]"
-_MISREAD = re.compile(f"[\xc2-\xc6]{_NEXT_BYTE}|[\xe1\xe2\xef]{_NEXT_BYTE}{{2}}|\xf0{_NEXT_BYTE}{{3}}")
+_WORD = re.compile(rb"[0-9A-Za-z\x80-\xff]{1,30}")
+_CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
+_UNDECODED = re.compile("[\udc80-\udcff]")
 
 
-def find_encoding(file: BinaryIO) -> str:
-    """Return the encoding of a file; raises Fault if it can't be told. The file's position is changed."""
+def require_encoding(file: BinaryIO, answer: str | None) -> str:
+    """Return the encoding in which the whole file decodes. Raises a Fault that asks for it, with the file's words.
+
+    The `answer` counts only where the question would be asked, so a script's option can't garble a file in UTF-8.
+    """
+    encoding = _decode(file, "utf-8")
+    if encoding is None and answer:
+        encoding = _decode(file, answer)
+    if encoding is None:
+        raise _encoding_question(file)
+    return encoding
+
+
+@contextmanager
+def open_text(file: BinaryIO, encoding: str, errors: str = "strict") -> Iterator[TextIO]:
+    """Yield a file as text from its beginning, with any byte order mark. The file stays open."""
     file.seek(0)
-    sample = file.read(_SAMPLE)
-    for mark, encoding in _MARKS:
-        if sample.startswith(mark):
-            return encoding
-    if sample.count(0) > len(sample) // 4:
-        return "utf-16-le" if sample[1::2].count(0) > sample[::2].count(0) else "utf-16-be"
-    return "utf-8" if _is_mostly_utf8(file) else _find_old_encoding(set(_find_accented(file)))
-
-
-def mend(text: str) -> str:
-    """Return a text as it was before a program read its UTF-8 as Windows-1252, once or twice."""
-    for _ in range(2):
-        text = _MISREAD.sub(_read_as_utf8, text)
-    return text
-
-
-def _read_as_utf8(found: re.Match[str]) -> str:
+    text = io.TextIOWrapper(file, encoding, errors, newline="")
     try:
-        return bytes(_BYTES.get(sign, ord(sign)) for sign in found[0]).decode()
+        yield text
+    finally:
+        text.detach()
+
+
+def _decode(file: BinaryIO, name: str) -> str | None:
+    """Return the encoding of the file's byte order mark, or else the named one; None if the file is no text in it."""
+    try:
+        texts, encoding = webencodings.iter_decode(_read_chunks(file), _CP850 if name == "cp850" else name, "strict")
+        start = next(texts, "")
+        for _ in texts:
+            pass
     except UnicodeDecodeError:
-        return found[0]
+        return None
+    return None if _NUL_IN_FIRST_LINE.match(start) else str(encoding.name)
 
 
 def _read_chunks(file: BinaryIO) -> Iterator[bytes]:
     file.seek(0)
-    while chunk := file.read(_CHUNK):
-        yield chunk
+    return iter(partial(file.read, _CHUNK_BYTES), b"")
 
 
-def _is_mostly_utf8(file: BinaryIO) -> bool:
-    """Tell whether a file is UTF-8; a few damaged characters are found later, in their cells."""
-    decoder = codecs.getincrementaldecoder("utf-8")("replace")
-    accented = damaged = 0
+def _encoding_question(file: BinaryIO) -> Fault:
+    """Return the question with the file's words in each encoding that fits, or a plain Fault if none does."""
+    start = next(_read_chunks(file))
+    if _NUL_IN_FIRST_LINE.match(start.decode("latin-1")):
+        names: tuple[str, ...] = _UTF_16
+        sample = start[:_UTF_16_SHOWN_BYTES]
+    else:
+        names = OLDER
+        sample = b", ".join(_pick_words(file))
+    choices = []
+    for name in names:
+        words = re.sub("[\t\r\n]+", " ", sample.decode(name, "ignore")).strip(" ")
+        if not _CONTROL.search(words) and _decode(file, name):
+            choices.append(Choice("in_encoding", None, values={"encoding": name, "words": words}, encoding=name))
+    line = str(_find_line_not_in_utf8(file))
+    if not choices:
+        return Fault("unknown_encoding", sentence="no_encoding_fits", line=line)
+    return Question("unknown_encoding", choices, line=line)
+
+
+def _pick_words(file: BinaryIO) -> Iterator[bytes]:
+    """Yield the first word with each byte beyond ASCII. Two encodings that agree on these words agree on the file."""
+    covered = bytes(range(0x80))
     for chunk in _read_chunks(file):
-        if chunk.isascii():
+        if not chunk.translate(None, delete=covered):
             continue
-        text = decoder.decode(chunk)
-        accented += len(_NOT_ASCII.findall(text))
-        damaged += text.count("\ufffd") - chunk.count("\ufffd".encode())  # some were damaged earlier
-    return damaged * 5 <= accented
+        for word in _WORD.findall(chunk):
+            if new_bytes := word.translate(None, delete=covered):
+                covered += new_bytes
+                yield word
 
 
-def _find_accented(file: BinaryIO) -> Iterator[bytes]:
-    """Yield words with accents; a word that two chunks share may come in parts."""
-    count = 0
-    for chunk in _read_chunks(file):
-        for word in _ACCENTED.findall(chunk):
-            yield word
-            count += 1
-            if count >= _MAX_WORDS:
-                return
-
-
-def _find_old_encoding(words: set[bytes]) -> str:
-    oddities = {encoding: sum(_count_oddities(word, encoding) for word in words) for encoding in OLD}
-    fewest = min(oddities.values())
-    found = [encoding for encoding in OLD if oddities[encoding] == fewest]
-    if fewest > len(words) or (len(found) > 1 and USUAL_OLD not in found):
-        raise Fault("unknown_encoding")
-    return found[0]
-
-
-def _count_oddities(word: bytes, encoding: str) -> int:
-    """Return how unlikely a word is in French or English if it is in this encoding."""
-    try:
-        text = word.decode(encoding)
-    except UnicodeDecodeError:
-        return 10
-    odd = sum(2 for c in text if not c.isascii() and c.lower() not in _USUAL_LETTERS and c not in _USUAL_SIGNS)
-    for letters in _LETTERS.findall(text):
-        if letters.isascii():
-            continue
-        has_usual_case = letters.islower() or letters.isupper() or letters.istitle()
-        if not (has_usual_case and (len(letters) > 1 or letters in _SINGLE)):
-            odd += 1 if _CAPITALS.fullmatch(_NOT_ASCII.sub("", letters)) else 3
-    signs = re.findall(r"(?<=[^\W\d_])[^\w\s](?=[^\W\d_])", text)
-    return odd + sum(2 for sign in signs if not sign.isascii() and sign not in _INSIDE_WORDS)
+def _find_line_not_in_utf8(file: BinaryIO) -> int:
+    """Return the number of the first line with a byte that UTF-8 does not allow, or 1 if there is none."""
+    with open_text(file, "utf-8", "surrogateescape") as lines:
+        return next((number for number, line in enumerate(lines, 1) if _UNDECODED.search(line)), 1)

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from decimal import Decimal
 from functools import lru_cache
 
-from store_manager.services.spreadsheets.formats.encodings import mend
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.fields import FIELDS
 from store_manager.services.text.normalization import fold
@@ -67,13 +66,13 @@ class Header:
 
 def words_of(header: str) -> str:
     """Return the folded words of a header, also of one such as `unitPrice`."""
-    return fold_name(_CAMEL_CASE.sub(" ", mend(header)))
+    return fold_name(_CAMEL_CASE.sub(" ", header))
 
 
 @lru_cache(maxsize=4096)
 def read_header(text: str) -> Header:
     """Return what the name of a column says. Tax, currency and cents count the same inside and outside brackets."""
-    spaced = _CAMEL_CASE.sub(" ", mend(text))
+    spaced = _CAMEL_CASE.sub(" ", text)
     words = words_of(text)
     field, rank = _look_up(words)
     if not field and "?" not in text:

@@ -12,7 +12,7 @@ from store_manager.money import decimal_places, minor_unit, round_to_step
 from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.spreadsheets import numbers
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.formats import cells, encodings
+from store_manager.services.spreadsheets.formats import cells
 from store_manager.services.spreadsheets.layout import kinds
 from store_manager.services.spreadsheets.layout.fields import AMOUNT, CODE, COUNT, FIELDS, FLAG, TIME, list_fields
 from store_manager.services.spreadsheets.layout.names import read_header
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from store_manager.services.spreadsheets.layout.columns import Layout
     from store_manager.services.spreadsheets.options import Hints, Target
 
-_MENDED = ("name", "description", "category", "supplier", "option", "option_name")
+_TAKEN_DAMAGED = ("name", "description", "category", "supplier", "option", "option_name")
 """The texts of a product that are better taken with a damaged letter than lost."""
 
 MAX_NUMBER = 10**15
@@ -50,7 +50,8 @@ class ValueReader:
         self._layout, self._target, self._given_sign = layout, target, hints.decimal_sign
         self._numbers = [column for field in list_fields(AMOUNT, COUNT) for column in layout.fields.get(field, ())]
         self._times = [column for field in list_fields(TIME) for column in layout.fields.get(field, ())]
-        self._mends = layout.kind.name == kinds.PRODUCTS and not layout.has_own_columns
+        self._is_lenient = layout.kind.name == kinds.PRODUCTS and not layout.has_own_columns
+        """A catalogue of another program may have damaged texts, and remarks on tax beside its prices."""
         self._has_unit_costs = layout.kind.name in (kinds.DELIVERY, kinds.SUPPLIERS, kinds.PURCHASES)
         self._has_prices = layout.kind.name in (kinds.PRODUCTS, kinds.PRICES)
         self._signs: set[str] = set()
@@ -86,11 +87,10 @@ class ValueReader:
         return cells.read_code(cell) if value_type == CODE else self._read_text(field, cell, notes)
 
     def _read_text(self, field: str, cell: Cell, notes: list[Fault]) -> str:
-        if self._mends and field in _MENDED and isinstance(cell, str) and cells.is_damaged(cell):
-            text = cells.trim(encodings.mend(cell.replace("\x00", "")))
-            notes.append(Fault("still_garbled" if cells.is_damaged(text) else "mended"))
-            return text
-        if self._mends and isinstance(cell, str) and not cell.isascii() and _CONTROLS.search(cell):
+        if self._is_lenient and field in _TAKEN_DAMAGED and isinstance(cell, str) and cells.is_damaged(cell):
+            notes.append(Fault("still_garbled"))
+            return cells.trim(cell.replace("\x00", ""))
+        if self._is_lenient and isinstance(cell, str) and not cell.isascii() and _CONTROLS.search(cell):
             notes.append(Fault("still_garbled"))
         return cells.read_text(cell)
 
@@ -143,7 +143,7 @@ class ValueReader:
 
     def _without_tax_remark(self, column: int, cell: Cell, notes: list[Fault]) -> Cell:
         """Return the amount of `9,99 incl. VAT`, if the shop's prices treat tax in the same way."""
-        found = _TAX_REMARK.fullmatch(cell) if self._mends and isinstance(cell, str) else None
+        found = _TAX_REMARK.fullmatch(cell) if self._is_lenient and isinstance(cell, str) else None
         includes_tax = read_header(found[2]).includes_tax if found else None
         if found is None or includes_tax is None or self._target.prices_include_tax not in (None, includes_tax):
             return cell

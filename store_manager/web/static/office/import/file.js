@@ -171,11 +171,13 @@ export function FileImport({ undos, only, location = "", onImported }) {
 
   /** Show the store's question about a file, or throw why it can't be read. @param {any} error */
   function explainRefusal(error) {
-    const { columns, reason } = error.problem ?? {};
+    const { columns, choices, reason } = error.problem ?? {};
     const missing = MISSING_OPTIONS[reason];
-    setLayout(columns ? { ...error.problem, refusal: missing || reason === "unconfirmed" ? "" : error.message } : null);
+    const isQuestion = Boolean(columns || choices);
+    const refusal = missing || reason === "unconfirmed" ? "" : error.message;
+    setLayout(isQuestion ? { kind: null, fields: [], columns: [], ...error.problem, refusal } : null);
     setObstacle(missing ? { why: error.message, missing } : null);
-    if (columns || missing) {
+    if (isQuestion || missing) {
       return null;
     }
     if (error.code === "CONTENDED") {
@@ -185,9 +187,9 @@ export function FileImport({ undos, only, location = "", onImported }) {
     throw error instanceof Refused && error.code === "SPREADSHEET_UNREADABLE" ? new Mistake(error.message) : error;
   }
 
-  /** @param {string | null} kind @param {Assigned} columns @param {string} [goods] */
-  function onAnswer(kind, columns, goods) {
-    readWith({ ...(kind && { kind }), ...(goods && { goods }) });
+  /** @param {string | null} kind @param {Assigned} columns @param {{ goods?: string, encoding?: string }} [answer] */
+  function onAnswer(kind, columns, { goods, encoding } = {}) {
+    readWith({ ...(kind && { kind }), ...(goods && { goods }), ...(encoding && { encoding }) });
     setAssigned(columns);
   }
 
@@ -259,7 +261,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
     setAssigned({});
     ofRows.clear();
     setAccepted({ choices: "", isConfirmed: false });
-    readWith({ goods: null });
+    readWith({ goods: null, encoding: null });
   }
 
   const isStopped = !progress.isRunning && !preview && !obstacle?.missing && Boolean(obstacle || result);

@@ -13,7 +13,7 @@ import { nameColumn } from "./rows.js";
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"SpreadsheetColumn">} Column */
 /** @typedef {Record<string, string>} Assigned Fields by `@` and a column's letter. An empty one leaves the column out. */
-/** @typedef {{ label: string, kind: string | null, columns: Assigned, goods?: string }} Answer */
+/** @typedef {{ label: string, kind: string | null, columns: Assigned, goods?: string, encoding?: string }} Answer */
 /**
  * @typedef {object} Layout
  * @property {string | null} kind
@@ -26,6 +26,9 @@ import { nameColumn } from "./rows.js";
 const t = texts("import");
 
 const UNDECIDED = "?";
+
+/** What a question can be about, other than the kind and the columns. @type {("goods" | "encoding")[]} */
+const OTHER_TOPICS = ["goods", "encoding"];
 
 /** The fields that several columns can have. */
 const SEVERAL = ["", "barcode", "option", "phone", "location", "has_tax", "on_hand"];
@@ -60,7 +63,7 @@ function assign(layout, assigned, column, field) {
  * @param {Assigned} props.assigned
  * @param {boolean} props.isBusy
  * @param {(assigned: Assigned) => void} props.onAssign
- * @param {(kind: string | null, assigned: Assigned, goods?: string) => void} props.onAnswer
+ * @param {(kind: string | null, assigned: Assigned, answer?: Answer) => void} props.onAnswer
  * @param {() => void} props.onConfirm
  */
 export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onConfirm }) {
@@ -115,20 +118,20 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
     );
   }
 
-  const isAboutGoods = choices.some((one) => one.goods);
+  const topic = OTHER_TOPICS.find((name) => choices.some((one) => one[name]));
   const question = [
-    h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(isAboutGoods ? "goods" : "question")),
+    h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(topic ?? "question")),
     refusal ? h(Finding, { kind: "warn" }, refusal) : h("p", { class: "soft" }, t("check_layout")),
     answers.map((one) =>
       h(
         Action,
-        { key: one.label, class: "quiet", run: () => onAnswer(one.kind, { ...assigned, ...one.columns }, one.goods) },
+        { key: one.label, class: "quiet", run: () => onAnswer(one.kind, { ...assigned, ...one.columns }, one) },
         one.label,
       ),
     ),
   ];
-  if (isAboutGoods) {
-    return h("fieldset", { class: "card stack", disabled: isBusy, "aria-label": t("goods") }, question);
+  if (topic) {
+    return h("fieldset", { class: "card stack", disabled: isBusy, "aria-label": t(topic) }, question);
   }
   return h(
     "fieldset",

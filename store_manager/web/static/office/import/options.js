@@ -32,10 +32,14 @@ const KINDS = [
 export const allowedKinds = () => KINDS.filter(([, needs]) => may(needs)).map(([kind]) => kind);
 
 const ENCODINGS = [
-  ["utf-8", "UTF-8"],
-  ["windows-1252", "Windows (1252)"],
-  ["macintosh", "Mac"],
-  ["cp850", "MS-DOS (850)"],
+  "windows-1252",
+  "macintosh",
+  "cp850",
+  "windows-1250",
+  "windows-1251",
+  "iso-8859-15",
+  "utf-16le",
+  "utf-16be",
 ];
 
 /** @param {Values} values @param {Record<string, string>} assigned Fields by `@` and a column's letter. @returns {FileQuery} */
@@ -187,7 +191,7 @@ const rareFields = (chosen) =>
           name: "encoding",
           label: t("encoding"),
           kind: "select",
-          options: [["", t("automatic")], ...ENCODINGS],
+          options: [["", "UTF-8"], ...ENCODINGS.map((one) => [one, one])],
         }),
         h(Field, {
           name: "goods",
