@@ -20,6 +20,7 @@ import structlog
 from xdist.scheduler import LoadScopeScheduling
 
 from store_manager.dao import listings as listing_rows
+from store_manager.hosting.server.memory import NEW_OBJECTS
 from tests.support.database import java_options, kept_node, keyspaces
 from tests.support.database.cassandra_fixtures import (
     SHARED_NODE_HEAP_MB,
@@ -85,8 +86,9 @@ class ByNodes(LoadScopeScheduling):  # type: ignore[misc]
 
 
 def pytest_collection_finish() -> None:
-    """Spare the garbage collector the modules and the thousands of tests, which live until the end."""
+    """Spare the garbage collector the modules and the thousands of tests, and run it as rarely as a server does."""
     gc.freeze()
+    gc.set_threshold(NEW_OBJECTS)
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> Any:
@@ -152,6 +154,8 @@ def cassandra(request: pytest.FixtureRequest, worker: int) -> Iterator[Place]:
         reason = "" if chosen else f", because no container engine has {containers.CASSANDRA_IMAGE}"
         stash[CASSANDRA] = f"an embedded node{reason}"
         network, options = NETWORK.format(worker % 10), java_options.DISPOSABLE
+        if request.config.option.tier != "quick":
+            options += java_options.LONG_LIVED
         with lab_cluster(f"test-{worker}", 1, network, options, SHARED_NODE_HEAP_MB, LocalhostCluster) as cluster:
             yield Place(tuple(cluster.addresses), cluster.node(1).cql_port, temporary=True)
     elif chosen == "kept":

@@ -38,15 +38,29 @@ NO_FSYNC = ("-Dcassandra.skip_sync=true",)
 QUICK_LOGIN = ("-Dcassandra.superuser_setup_delay_ms=0", "-Dcassandra.auth_bcrypt_gensalt_log2_rounds=4")
 """The node creates its first user at once, not after ten seconds, and hashes passwords cheaply."""
 
-DISPOSABLE = (*NO_SYSTEM_FLUSH, *NO_MBEANS, *NO_FSYNC)
+NO_THREAD_NAMES = ("-Dcassandra.set_sep_thread_name=false",)
+"""A worker thread keeps its name, instead of taking that of each stage for which it works."""
+
+DISPOSABLE = (*NO_SYSTEM_FLUSH, *NO_MBEANS, *NO_FSYNC, *NO_THREAD_NAMES)
 """For a node that only answers CQL, and is never started again."""
+
+LONG_LIVED = (
+    "-XX:TieredStopAtLevel=4",
+    *("-XX:MaxInlineLevel=3", "-XX:FreqInlineSize=50", "-XX:InlineSmallCode=500"),
+    *("-XX:LoopUnrollLimit=0", "-XX:-DoEscapeAnalysis"),
+    *("-Xms512M", "-Xmn192M"),
+)
+"""Java's second compiler works too, but inlines little, and garbage is collected less often.
+
+That costs a node 7 s of CPU time at first, and saves 30 % after some 200 tests.
+"""
 
 
 @contextmanager
 def given(*options: str) -> Iterator[None]:
-    """Give these options to the nodes that start meanwhile."""
+    """Give these options to the nodes that start meanwhile. They override those of a node's command line."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("JDK_JAVA_OPTIONS", " ".join(options), prepend=" ")
+        patch.setenv("_JAVA_OPTIONS", " ".join(options), prepend=" ")
         yield
 
 

@@ -28,7 +28,7 @@ def find_or_start():
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not CLUSTER.process(CLUSTER.node(1)):
             CLUSTER.destroy()
-            with java_options.given(*java_options.DISPOSABLE):
+            with java_options.given(*java_options.DISPOSABLE, *java_options.LONG_LIVED):
                 CLUSTER.up()
     return Place(tuple(CLUSTER.addresses), CLUSTER.node(1).cql_port)
 
