@@ -1,10 +1,6 @@
-"""The arithmetic of a sale: worked examples, and what holds for every sale."""
+"""What holds for the arithmetic of every sale. The worked examples are in `tests/support/rules`."""
 
-import json
-from datetime import datetime
 from decimal import ROUND_HALF_UP, Decimal
-from pathlib import Path
-from zoneinfo import ZoneInfo
 
 import pytest
 from hypothesis import given, settings
@@ -15,75 +11,8 @@ from store_manager.errors import RequestInvalid
 from store_manager.services.money import pricing
 from store_manager.services.money.pricing import Discount, Line
 
-EXAMPLES = json.loads((Path(__file__).parents[2] / "support/money_examples.json").read_text())["examples"]
 QUICK = settings(max_examples=60, derandomize=True, deadline=None, database=None)
 NICKEL = Decimal("0.05")
-
-
-def number(text):
-    return text and Decimal(text)
-
-
-def percent_of(sale, code):
-    rates = sale["tax_percent"][code]
-    if isinstance(rates, str):
-        return Decimal(rates)
-    day = datetime.fromisoformat(sale["placed_at"]).astimezone(ZoneInfo(sale["timezone"])).date()
-    return Decimal(rates[max(first for first in rates if first <= str(day))])
-
-
-def figures_of(sale):
-    terms = {name: sale[name] for name in ("currency", "prices_include_tax")}
-    step = number(sale.get("cash_step"))
-    lines = [
-        Line(
-            one["quantity"],
-            Decimal(one["price"]),
-            {code: percent_of(sale, code) for code in one["taxes"]},
-            one.get("price_per", 1),
-        )
-        for one in sale["lines"]
-    ]
-    discounts = [
-        Discount(number(one.get("percent")), number(one.get("amount")), one["line"] - 1 if "line" in one else None)
-        for one in sale.get("discounts", [])
-    ]
-    priced = pricing.price(lines, discounts, exempt_from=sale.get("exempt_from", ()), **terms)
-    figures = {}
-
-    def note(prefix, taxes, **values):
-        values |= {f"tax.{code}": tax for code, tax in taxes.items()}
-        figures.update({prefix + name: str(value) for name, value in values.items()})
-
-    note("", priced.taxes, total=priced.total, net=priced.net, discount=priced.discount)
-    for place, line in enumerate(priced.lines, 1):
-        note(f"line.{place}.", line.taxes, discount=line.discount, payable=line.payable)
-    due = priced.total
-    for place, payment in enumerate(sale.get("payments", []), 1):
-        most = Decimal(payment.get("amount") or payment.get("balance") or due)
-        paid = pricing.Cash(min(most, due), 0, 0)
-        if "tendered" in payment:
-            paid = pricing.pay_cash(due, Decimal(payment["tendered"]), step)
-        due -= paid.amount
-        after = {"due_after": due, "balance_after": most - paid.amount}
-        note(f"payment.{place}.", {}, collected=paid.amount + paid.rounding, **paid._asdict(), **after)
-    refunded, returned = Decimal(0), [0] * len(lines)
-    for place, one in enumerate(sale.get("returns", []), 1):
-        index = one["line"] - 1
-        line, units = priced.lines[index], {"before": returned[index], "now": one["quantity"]}
-        amount, taxes = pricing.refund_units(line.payable, line.taxes, lines[index].quantity, **units, **terms)
-        note(f"return.{place}.", taxes, refund=amount, cash_out=pricing.cash_out(refunded, amount, step))
-        refunded += amount
-        returned[index] += one["quantity"]
-    return figures | {"refunded": str(refunded)}
-
-
-@pytest.mark.parametrize("example", EXAMPLES, ids=lambda example: example["name"])
-def test_a_worked_example_is_right_to_the_cent(example):
-    figures = figures_of(example["given"])
-    assert {name: figures[name] for name in example["expected"]} == example["expected"]
-
-
 AMOUNTS = (st.integers(0, 9) | st.integers(0, 10**7)).map(lambda cents: Decimal(cents).scaleb(-2))
 TAXES = st.sampled_from([{}, {"A": Decimal(5)}, {"A": Decimal(5), "B": Decimal("9.975")}, {"C": Decimal(27)}])
 LINES = st.lists(
