@@ -6,8 +6,10 @@ from uuid import uuid4
 import pytest
 
 from store_manager.controllers.shop.barcode_images import draw_for_label
+from tests.support.shop import sale_items
 from tests.support.shop.locations import NORTH, chain_of_shops
-from tests.support.shop.sale_items import CARD, new_item, one, pick, stock_of
+from tests.support.shop.promotions import new_item
+from tests.support.shop.sale_items import CARD, one, pick, stock_of
 
 pytestmark = pytest.mark.usefixtures("till")
 
@@ -35,7 +37,7 @@ def receipt_of(api, sale):
 
 
 def test_a_scanned_kit_is_sold_before_other_offers_and_its_refunds_restock_its_parts_and_add_up(api):
-    tea, mug = new_item("4.99", 2), new_item("13.37")
+    tea, mug = sale_items.new_item("4.99", 2), sale_items.new_item("13.37")
     api.call("POST", "/promotions", name="Tenth", kind="each", percent=10)
     api.call("POST", "/promotions", **kit_of(one(tea), mug, name="Tea for one", price="17.00"))
     kit = api.call("POST", "/promotions", **kit_of(tea, mug, price="19.99"))
@@ -51,8 +53,8 @@ def test_a_scanned_kit_is_sold_before_other_offers_and_its_refunds_restock_its_p
     assert [pick(saving, "name amount") for saving in sale["promotions"]] == [("Hamper", "6.72")]  # 2 * (23.35 - 19.99)
     assert "Hamper" in receipt_of(api, sale)
     assert (stock_of(tea), stock_of(mug)) == ((46, 0), (48, 0))
-    for item in (tea, mug, tea, tea, mug, tea):
-        returned = api.call("POST", f"/orders/{sale['order_id']}/returns", items=[one(item, restock=True)])
+    api.on(sale, "returns", items=[one(tea), mug])
+    returned = api.on(sale, "returns", items=[tea | {"quantity": 3}, mug])
     assert returned["refunded"] == sale["total"]
     assert (stock_of(tea), stock_of(mug)) == ((50, 0), (50, 0))
 

@@ -1,4 +1,7 @@
-"""Promotions: how they are kept, and what they do to sales, orders, receipts and the report."""
+"""Promotions: how they are kept, and what they do to sales, orders, receipts and the report.
+
+What they take off a basket, by each route, is in `tests/support/rules`.
+"""
 
 from dataclasses import replace
 from datetime import timedelta
@@ -15,7 +18,8 @@ from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
 from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
-from tests.support.shop.sale_items import as_clerk, new_item, one, pick, taxes_of
+from tests.support.shop.promotions import new_item
+from tests.support.shop.sale_items import as_clerk, one, pick, taxes_of
 
 pytestmark = pytest.mark.usefixtures("till")
 
@@ -296,7 +300,7 @@ def test_what_an_old_server_would_drop_waits_for_the_upgrade(api, request):
 
 
 def test_a_return_without_a_receipt_refunds_what_the_goods_cost_today(api):
-    body = {"items": [{"product_id": str(shops.new_product(5).product_id), "quantity": 1}]}
+    body = {"items": [new_item()]}
     plain = api.call("POST", "/orders/quote", **body)["total"]
     promote(api, percent=50)
     reduced = api.call("POST", "/orders/quote", **body, apply_promotions=True)["total"]

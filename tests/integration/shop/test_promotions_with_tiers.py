@@ -1,4 +1,4 @@
-"""Tiers: prices by quantity and for customer groups, in everything that prices a basket."""
+"""Tiers: prices by quantity and for customer groups, and who may get them. `tests/support/rules` has their routes."""
 
 from datetime import timedelta
 from decimal import Decimal
@@ -15,7 +15,8 @@ from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
 from tests.support.shop import shops
 from tests.support.shop.locations import NORTH, chain_of_shops, limit_caller
-from tests.support.shop.sale_items import CARD, as_clerk, new_item, one, pick
+from tests.support.shop.promotions import new_item
+from tests.support.shop.sale_items import CARD, as_clerk, one, pick
 from tests.support.shop.web_shops import KeyClient, closed_store
 
 pytestmark = pytest.mark.usefixtures("till")
@@ -106,20 +107,19 @@ def test_the_log_names_the_customer_and_the_group_and_a_promotion_spells_the_gro
     assert "Trade" in api.call("GET", "/users/groups")["customer_groups"]
 
 
-def test_each_line_gets_its_best_saving_and_the_returns_refund_what_was_paid(api, till, monkeypatch):
+def test_each_saving_is_named_and_reported_and_the_returns_refund_what_was_paid(api, till, monkeypatch):
     for values in (TRADE, CASE, {"name": "Tea week", "kind": "each", "percent": 30, "categories": ["Tea"]}):
         promote(api, values)
     tea, red, white = (
         new_item(price, units, category=category)
         for price, units, category in (("10.37", 1, "Tea"), ("9.99", 4, "Wine"), ("7.45", 2, "wine"))
     )
-    cheese = new_item("21.90", 333, on_hand=999, unit="g", price_per=1000, category="Wine") | {"unit": "g"}
+    cheese = new_item("21.90", 333, unit="g", price_per=1000, category="Wine") | {"unit": "g"}
     basket = {"items": [tea, red, white, cheese], "user_id": new_customer(), **ASKED}
     total = api.call("POST", "/orders/quote", **basket)["total"]
     with monkeypatch.context() as clerk:
         as_clerk(clerk)
         sale = api.call("POST", "/sales", **basket, payments=[CARD], expected_total=total, till=till)
-    assert [line["discount"] for line in sale["lines"]] == ["3.11", "5.99", "2.24", "0.73"]
     assert saved_by(sale) == [("Trade price", "0.73"), ("Case", "8.23"), ("Tea week", "3.11")]
     assert logged_for(api, sale) == {"0.73"}
     report = api.call("GET", "/orders/reports/promotions")["promotions"]
@@ -128,8 +128,7 @@ def test_each_line_gets_its_best_saving_and_the_returns_refund_what_was_paid(api
 
     set_group(api, basket["user_id"], None)
     api.call("PATCH", f"/products/{red['product_id']}", price="11.00")
-    for item in (one(red), one(white), cheese | {"quantity": 100}):
-        api.on(sale, "returns", items=[item])
+    api.on(sale, "returns", items=[one(red), one(white), cheese | {"quantity": 100}])
     rest = [tea, red | {"quantity": 3}, one(white), cheese | {"quantity": 233}]
     assert (api.on(sale, "returns", items=rest)["refunded"], audit(sale)) == (total, [])
 
@@ -218,20 +217,13 @@ def test_naming_a_customer_changes_no_price_and_a_clerk_passes_no_trade_price_on
     api.on(reduced, "items", "PUT", items=[tool | {"quantity": 2}], status=403)
 
 
-def test_exchanges_swaps_and_returns_without_a_receipt_use_the_customers_price(api):
+def test_the_refund_of_a_swap_pays_for_a_repeated_order_at_the_customers_price(api):
     promote(api)
-    old, new, trader = new_item("10.37"), new_item("10.37"), {"user_id": new_customer()}
-    sale = api.sell(old, **ASKED, **trader)
-    exchanged = api.on(sale, "exchanges", returned=[old], items=[new], **ASKED)["sale"]
-    assert pick(exchanged, "total discount") == (sale["total"], "1.04")
-
-    paid = api.on(api.place(old, **ASKED, **trader), "payment", method="CARD")
+    user_id = new_customer()
+    paid = api.on(api.place(new_item("10.37"), **ASKED, user_id=user_id), "payment", method="CARD")
     other = api.on(paid, "repeat")
-    api.on(paid, "cancellations", swap_to=other["order_id"], expected_due=sale["total"])
-    assert api.on(other, "payment", store_credit=trader["user_id"])["status"] == "PAID"
-
-    refunds = [api.call("POST", "/returns", items=[new], method="CARD", **who)["refunded"] for who in (trader, {})]
-    assert refunds == [sale["total"], "11.92"]
+    api.on(paid, "cancellations", swap_to=other["order_id"], expected_due="10.73")
+    assert api.on(other, "payment", store_credit=user_id)["status"] == "PAID"
 
 
 def test_a_quote_keeps_the_trade_price_for_its_customer_and_its_units(api, monkeypatch):
@@ -270,7 +262,7 @@ def test_an_offline_sale_is_flagged_only_if_its_savings_are_not_those_of_its_cus
 def test_tiers_cost_a_sale_without_a_customer_no_statement(api, till):
     promote(api)
     promote(api, CASE)
-    item = new_item(quantity=6, on_hand=999, category="Wine")
+    item = new_item(quantity=6, category="Wine")
     with capture_logs() as logged:
         for _ in range(4):  # the count varies with what the process remembers
             plain, reduced = api.sell(item, till=till), api.sell(item, till=till, **ASKED)

@@ -3,6 +3,12 @@
 from dataclasses import replace
 
 from store_manager.services.shop import shop
+from tests.support.shop import sale_items, shops
+
+
+def new_item(price=shops.AWKWARD_PRICE, quantity=1, **values):
+    """Return a line of a new product without a stock. Prices do not depend on a stock, and its writes are costly."""
+    return sale_items.new_item(price, quantity, on_hand=None, tracked=False, **values)
 
 
 def remove_promotions():
