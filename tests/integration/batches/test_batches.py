@@ -11,7 +11,6 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.dao import changes as change_rows
 from store_manager.errors import BatchNotFound, KeyInUse, KeyReused
 from store_manager.services.batches import records, runs, steps
@@ -27,7 +26,6 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.models import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
-    from store_manager.settings import Settings
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -259,8 +257,8 @@ def test_of_one_delivery_sent_many_times_at_once_there_is_one() -> None:
 
 
 @pytest.fixture
-def client(settings: Settings, database: Database) -> Any:
-    return create_app(settings, database).test_client()
+def client(app: Any) -> Any:
+    return app.test_client()
 
 
 def test_a_batch_sent_again_says_so_and_a_malformed_line_is_named_before_anything_is_done(client: Any) -> None:

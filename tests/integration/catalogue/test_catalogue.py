@@ -16,6 +16,7 @@ from store_manager.dao import indexes as index_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import shared_writes
+from store_manager.database.statements import run_batch
 from store_manager.errors import (
     BarcodeTaken,
     ProductNotFound,
@@ -316,8 +317,8 @@ def test_a_claim_is_held_by_whoever_it_names() -> None:
 
 def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements() -> None:
     scope, first = shops.new_key().upper(), datetime(2020, 1, 1, tzinfo=UTC)
-    for number in range(700):
-        listing_rows.CATEGORIES.announce.run(scope=scope, day=(first + timedelta(days=number)).date(), shard=0)
+    days = [(first + timedelta(days=number)).date() for number in range(700)]
+    run_batch(listing_rows.CATEGORIES.announce.part(scope=scope, day=day, shard=0) for day in days)
     with counted() as used:
         page = products.find_page(limit=5, cursor=None, category=scope)
     assert (page.items, page.next) == ([], None)
@@ -328,7 +329,7 @@ def test_a_page_is_empty_only_when_nothing_is_left() -> None:
     """However few match, and however short the page is."""
     table, scope = listing_rows.CATEGORIES, shops.new_key()
     keys = [UUID(int=number) for number in range(120)]
-    shops.at_once(4, lambda part: [index_rows.add([table.row(scope, key, FIRST_DAY)]) for key in keys[part::4]])
+    index_rows.add([table.row(scope, key, FIRST_DAY) for key in keys])
     for wanted in ({keys[0]}, set()):
         with counted() as used:
             page = paging.read_page(

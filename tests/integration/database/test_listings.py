@@ -37,19 +37,17 @@ def test_entries_that_were_removed_in_masses_are_passed_over_by_a_read(
     scope = uuid.uuid4().hex
     keys = [uuid.UUID(int=uuid.uuid4().int // 8 * 8) for _ in range(200)]  # all in one shard
     moments = [CREATED_AT + timedelta(seconds=number) for number in range(len(keys))]
-    for key, at in zip(keys, moments, strict=True):
-        index_rows.add([listing_rows.PRODUCTS.row(scope, key, at)])
+    rows = {key: listing_rows.PRODUCTS.row(scope, key, at) for key, at in zip(keys, moments, strict=True)}
+    index_rows.add(list(rows.values()))
     kept = keys[50]
-    for key, at in zip(keys, moments, strict=True):
-        if key != kept:
-            index_rows.remove([listing_rows.PRODUCTS.row(scope, key, at)])
+    index_rows.remove([row for key, row in rows.items() if key != kept])
     assert count_tombstones(database, scope) > 100
     monkeypatch.setattr(listing_rows, "MERGE_EVERY", 1)
-    index_rows.remove([listing_rows.PRODUCTS.row(scope, keys[10], moments[10])])
-    index_rows.remove([listing_rows.PRODUCTS.row(scope, keys[190], moments[190])])
+    index_rows.remove([rows[keys[10]]])
+    index_rows.remove([rows[keys[190]]])
     assert count_tombstones(database, scope) <= 4
     assert [entry.key for entry in listing_rows.walk(listing_rows.PRODUCTS, scope, limit=10).entries] == [kept]
-    index_rows.add([listing_rows.PRODUCTS.row(scope, keys[0], moments[0])])
+    index_rows.add([rows[keys[0]]])
     assert len(listing_rows.walk(listing_rows.PRODUCTS, scope, limit=10).entries) == 2, (
         "what is listed again later is there"
     )

@@ -6,7 +6,6 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.cli.spreadsheets import import_questions
 from store_manager.dao import suppliers as supplier_rows
 from store_manager.http import access
@@ -26,8 +25,8 @@ def cola():
 
 
 @pytest.fixture
-def client(settings, database):
-    return create_app(settings, database).test_client()
+def client(app):
+    return app.test_client()
 
 
 @pytest.fixture

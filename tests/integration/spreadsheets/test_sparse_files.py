@@ -4,7 +4,6 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.batches import column_choices
 from store_manager.services.spreadsheets.readers import rows as read_rows
 from store_manager.services.system import upgrades
@@ -14,8 +13,8 @@ pytestmark = pytest.mark.usefixtures("database")
 
 
 @pytest.fixture
-def client(settings, database):
-    return create_app(settings, database).test_client()
+def client(app):
+    return app.test_client()
 
 
 @pytest.fixture

@@ -6,7 +6,6 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.app import create_app
 from store_manager.services.catalogue import products
 from store_manager.services.stock import balances
 from tests.support.shop import shops
@@ -96,7 +95,7 @@ def test_a_delivery_adds_its_cases_and_offers_its_costs(run, mug, tmp_path):
         ("SKU,Name,Price¶{sku},{name} ,9", []),
     ],
 )
-def test_the_api_lists_the_surprises(settings, database, mug, content, reasons):
+def test_the_api_lists_the_surprises(app, mug, content, reasons):
     data = content.format(sku=mug.sku, name=mug.name.upper()).replace("¶", "\n").encode()
-    sheet = create_app(settings, database).test_client().post("/spreadsheets", data=data, content_type="text/csv").json
+    sheet = app.test_client().post("/spreadsheets", data=data, content_type="text/csv").json
     assert [one["reason"] for one in sheet["surprises"]] == reasons
