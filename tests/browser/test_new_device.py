@@ -92,7 +92,7 @@ def test_an_owners_link_makes_a_till_that_is_ready_offline_and_does_so_again_aft
         page.fill("Your name", "Léa")
         choose_pin_and_keep_code(page, PIN)
         page.see("Add the till to the home screen", "Yes The products and settings", "Not yet All files")
-        assert "Ready to sell offline" not in page.text(), "this worker has stored nothing"
+        assert "Ready to sell offline" not in page.text(), "no worker has stored the files"
         page.screenshot("not-ready")
         monkeypatch.setattr(site.line, "saves_downloads", False)
         page.reload()

@@ -14,9 +14,8 @@ SELL = "Sell while locked"
 
 
 @pytest.fixture
-def team(page, site, monkeypatch):
-    """The browser is a device on which the manager Ada has signed in. It gets the real service worker."""
-    monkeypatch.setattr(site.line, "saves_downloads", False)
+def team(page, site):
+    """The browser is a device on which the manager Ada has signed in."""
     team = Team(site.app, "Marie")
     team.add("Bob")
     device = team.till_of(team.add("Ada", "manager"))
@@ -59,6 +58,7 @@ def print_again(page, number):
     page.click("Close")
 
 
+@pytest.mark.usefixtures("service_worker")
 def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_the_sales(page, site, team):
     lamp, repair, secret = unique_word(), unique_word(), unique_word()
     team.product(sku=lamp, name="Lamp", price=10)
@@ -122,6 +122,7 @@ def earlier_sale_is_hidden(page):
     page.click("Close")
 
 
+@pytest.mark.usefixtures("service_worker")
 def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_not_sell(page, site, team):
     lamp = unique_word()
     team.product(sku=lamp, name="Lamp", price=10)
@@ -161,7 +162,8 @@ def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_n
 def test_a_till_sells_locked_if_the_server_ends_its_session_but_can_not_check_a_pin(page, team):
     lamp = unique_word()
     team.product(sku=lamp, name="Lamp", price=10)
-    open_installed(page)
+    open_counter(page)
+    page.wait(lambda: page.driver.execute_script("return localStorage['/till/lock']"), "the till that can be locked")
     page.driver.execute_script(
         "const send = fetch, unavailable = new Response('', {status: 503});"
         "window.fetch = async (url, options) => url.includes('/session/device') ? unavailable : send(url, options);"

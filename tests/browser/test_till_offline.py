@@ -15,7 +15,7 @@ from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
 from store_manager.services.system import store_id
 from tests.support.browser.browsers import start_chrome
-from tests.support.browser.page_driver import Visitor
+from tests.support.browser.page_driver import Visitor, visiting
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import (
     booked,
@@ -41,12 +41,11 @@ indexedDB.open("/till/known").onsuccess = ({ target }) => {
 """
 
 
-@pytest.fixture(scope="module", autouse=True)
-def browser(site):
-    """The whole Chromium, which can install the till, with the real service worker and no other cache."""
-    with pytest.MonkeyPatch.context() as patch, start_chrome() as driver:
-        patch.setattr(site.line, "saves_downloads", False)
-        yield driver
+@pytest.fixture
+def installable_page(site):
+    """A visitor with the whole Chromium, which can install the till. It has cached no file of another test."""
+    with start_chrome() as driver, visiting(driver, site) as visitor:
+        yield visitor
 
 
 def test_the_till_warns_if_the_browser_may_delete_its_data(page, site):
@@ -71,7 +70,7 @@ def test_the_till_warns_if_the_browser_may_delete_its_data(page, site):
         pay(page, "Cash", "20")
         page.see("1 sale waits", "This browser may delete waiting sales")
         page.check("till-evictable-sale")
-        site.line.mend()
+        page.reconnect()
         page.see("Sale complete")
         page.see_no("This browser may delete")
 
@@ -90,7 +89,9 @@ def look_up_offline(page, order, mower):
     page.click("Sale")
 
 
-def test_the_counter_reopens_searches_sells_and_prints_without_the_server(page, site):
+@pytest.mark.usefixtures("service_worker")
+def test_the_counter_reopens_searches_sells_and_prints_without_the_server(installable_page, site):
+    page = installable_page
     word = unique_word()
     tea = site.product(4, name=f"Thé {word}", price="10.00")
     mower = site.product(9, name=f"Mower {word}", price="100.00")
@@ -159,6 +160,7 @@ def test_20_offline_sales_survive_a_killed_browser_and_keep_their_amounts(site, 
     assert {flag["kind"] for order in orders for flag in order["flags"]} == {"PRICE"}
 
 
+@pytest.mark.usefixtures("service_worker")
 def test_a_lost_response_and_a_second_tab_book_a_sale_once(page, site):
     tea = site.product()
     open_counter(page)
@@ -216,6 +218,7 @@ def test_a_sale_waits_for_a_sign_in_and_says_so(page, site, monkeypatch):
     assert booked(site, tea)["entries"][0]["by"] == f"{name} (via Bob)"
 
 
+@pytest.mark.usefixtures("service_worker")
 def test_a_new_release_replaces_the_cached_page_and_keeps_a_waiting_sale(page, site, monkeypatch):
     tea = site.product()
     open_counter(page)

@@ -18,38 +18,59 @@ OUT_OF_REACH = (exceptions.ElementClickInterceptedException, exceptions.ElementN
 """A bar that sticks to an edge covers the element, or WebKit's driver has not scrolled sideways to it."""
 REDRAWN = (*OUT_OF_REACH, exceptions.StaleElementReferenceException, exceptions.NoSuchElementException)
 
-# An exact name wins over one that only begins with the text.
-FIND = """
-const [selector, wanted, within] = arguments;
+# Each command of the driver costs more than the search that it runs, so a step searches with one script.
+FINDERS = """
 const plain = (text) => (text ?? "").replace(/\\s+/g, " ").trim();
 const nameOf = (one) => plain(one.getAttribute("aria-label") ?? (one.labels?.[0] ?? one).innerText);
-const dialog = document.activeElement?.closest("dialog:modal") ?? [...document.querySelectorAll("dialog:modal")].at(-1);
-const usable = [...(within ?? dialog ?? document).querySelectorAll(selector)]
-  .filter((one) => one.checkVisibility() && !one.matches(":disabled, [aria-disabled=true]"));
-return usable.find((one) => nameOf(one) === plain(wanted))
-  ?? usable.find((one) => nameOf(one).startsWith(plain(wanted)));
+const lastDialog = [...document.querySelectorAll("dialog:modal")].at(-1);
+
+const findRow = (text) => [...document.querySelectorAll("tr, li")]
+  .findLast((one) => one.checkVisibility() && one.innerText.replace(/\\s+/g, " ").includes(text));
+
+// An exact name wins over one that only begins with the text.
+function findUsable(selector, wanted, row) {
+  const scope = row ?? document.activeElement?.closest("dialog:modal") ?? lastDialog ?? document;
+  const usable = [...scope.querySelectorAll(selector)]
+    .filter((one) => one.checkVisibility() && !one.matches(":disabled, [aria-disabled=true]"));
+  return usable.find((one) => nameOf(one) === plain(wanted))
+    ?? usable.find((one) => nameOf(one).startsWith(plain(wanted)));
+}
+
+// Here too, an exact name wins: that of a folded entry over one of a visible button that only begins with the text.
+function findActionMenu(wanted, row, visible) {
+  const fits = (name) => (visible ? name === plain(wanted) : name.startsWith(plain(wanted)));
+  const entries = ".action-menu:not(.open) > :is(a, button):not(:disabled, [aria-disabled=true])";
+  return !(visible && fits(nameOf(visible))) && [...(row ?? lastDialog ?? document).querySelectorAll(entries)]
+    .filter((one) => fits(nameOf(one)))
+    .map((one) => one.parentElement.previousElementSibling)
+    .find((button) => button.checkVisibility());
+}
+
+const findFoldedEntry = (wanted) =>
+  !lastDialog && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === wanted);
 """
-FIND_ROW = """
-return [...document.querySelectorAll("tr, li")]
-  .findLast((one) => one.checkVisibility() && one.innerText.replace(/\\s+/g, " ").includes(arguments[0]));
+FIND_ROW = f"{FINDERS} return findRow(arguments[0]);"
+FINDERS_IN_ROW = f"""{FINDERS}
+const [selector, wanted, rowText] = arguments, row = rowText ? findRow(rowText) : null;
+if (rowText && !row) return null;
+const found = findUsable(selector, wanted, row);
+"""
+FIND = f"{FINDERS_IN_ROW} return found;"
+FIND_FIELD = f"{FINDERS_IN_ROW} return found && [found.type, found];"
+FIND_TARGET = f"""{FINDERS_IN_ROW}
+const menu = findActionMenu(wanted, row, found), folded = !row && findFoldedEntry(wanted);
+return [["menu", menu], ["control", found], ["folded entry", folded]].find(([, element]) => element);
 """
 FIELDS = "input, select, textarea"
-FIND_FOLDED_ENTRY = """
-return !document.querySelector("dialog:modal")
-  && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
-"""
-# Here too, an exact name wins: that of a folded entry over one of a visible button that only begins with the text.
-FIND_ACTION_MENU = """
-const [wanted, within, visible] = arguments;
-const plain = (text) => text.replace(/\\s+/g, " ").trim();
-const nameOf = (one) => plain(one.getAttribute("aria-label") ?? (one.labels?.[0] ?? one).innerText);
-const fits = (name) => (visible ? name === plain(wanted) : name.startsWith(plain(wanted)));
-const dialog = [...document.querySelectorAll("dialog:modal")].at(-1);
-const entries = ".action-menu:not(.open) > :is(a, button):not(:disabled, [aria-disabled=true])";
-return !(visible && fits(nameOf(visible))) && [...(within ?? dialog ?? document).querySelectorAll(entries)]
-  .filter((one) => fits(nameOf(one)))
-  .map((one) => one.parentElement.previousElementSibling)
-  .find((button) => button.checkVisibility());
+WATCH_LINK = """
+const target = Array.isArray(arguments[0]) ? document.elementFromPoint(...arguments[0]) : arguments[0];
+const link = target?.closest("a[href^='#']"), address = location.href;
+if (!link || link.href === address) return false;
+let click, isDrawn = false;
+addEventListener("click", (event) => { click = event; }, { capture: true, once: true });
+addEventListener("hashchange", () => setTimeout(() => { isDrawn = true; }), { once: true });
+window.isLinkSettled = () => isDrawn || (click && (click.defaultPrevented || location.href === address));
+return true;
 """
 # A list that loads may move a button between the driver's aim and its click. That click then presses nothing else.
 GUARD_CLICK = """
@@ -65,16 +86,7 @@ function guard(event) {
 addEventListener("click", guard, { capture: true, once: true });
 window.endGuard = () => (removeEventListener("click", guard, true), hasMissed);
 """
-WATCH_LINK = """
-const target = Array.isArray(arguments[0]) ? document.elementFromPoint(...arguments[0]) : arguments[0];
-const link = target?.closest("a[href^='#']"), address = location.href;
-if (!link || link.href === address) return false;
-let click, isDrawn = false;
-addEventListener("click", (event) => { click = event; }, { capture: true, once: true });
-addEventListener("hashchange", () => setTimeout(() => { isDrawn = true; }), { once: true });
-window.isLinkSettled = () => isDrawn || (click && (click.defaultPrevented || location.href === address));
-return true;
-"""
+WATCH_LINK_AND_GUARD_CLICK = f"const isLink = (() => {{{WATCH_LINK}}})(); {GUARD_CLICK} return isLink;"
 HOLD_REQUESTS = """
 const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { window.release = go; });
 const passes = (url) => new URL(url, location).pathname === path;
@@ -143,8 +155,7 @@ class Visitor:
 
     def find(self, selector, name, row=None):
         """Return the usable element of this name, or None. An open dialog hides the rest of the page."""
-        within = row and self.driver.execute_script(FIND_ROW, row)
-        return None if row and not within else self.driver.execute_script(FIND, selector, name, within)
+        return self.driver.execute_script(FIND, selector, name, row)
 
     def click(self, name, *, row=None):
         """Press a button, link, radio button or checkbox; with `row`, the one in the row that has this text.
@@ -153,43 +164,34 @@ class Visitor:
         """
 
         def press():
-            found = self.find(PRESSABLE, name, row)
-            if menu := self._find_action_menu(name, row, found):
-                self.hit(menu)
-                return False
-            if found:
-                return self.hit(found)
-            return not row and self._follow_folded_entry(name)
+            kind, element = self.driver.execute_script(FIND_TARGET, PRESSABLE, name, row) or (None, None)
+            if kind == "control":
+                return self.hit(element)
+            if kind == "menu":
+                self.hit(element)
+            elif kind == "folded entry":
+                with self.following(element):
+                    self.driver.execute_script("arguments[0].click()", element)
+                return True
+            return False
 
         self.wait(press, f"the button {name!r}")
 
-    def _follow_folded_entry(self, name):
-        link = self.driver.execute_script(FIND_FOLDED_ENTRY, name)
-        if link:
-            with self.following(link):
-                self.driver.execute_script("arguments[0].click()", link)
-        return bool(link)
-
     @contextmanager
-    def following(self, target):
+    def following(self, target, watch=WATCH_LINK):
         """If the element or point that is pressed inside is a link to another view, wait until this view has gone.
 
         The browser may handle the next keys and taps first. After a click that the page refuses, the view stays.
         """
-        is_link = self.driver.execute_script(WATCH_LINK, target)
+        is_link = self.driver.execute_script(watch, target)
         yield
         if is_link:
             is_settled = "return !window.isLinkSettled || isLinkSettled()"  # the link may have loaded a new page
             self.wait(lambda: self.driver.execute_script(is_settled), "the view of the link")
 
-    def _find_action_menu(self, name, row, visible):
-        within = row and self.driver.execute_script(FIND_ROW, row)
-        return None if row and not within else self.driver.execute_script(FIND_ACTION_MENU, name, within, visible)
-
     def hit(self, element):
         """Click an element, and tell whether it was still under the pointer."""
-        with self.following(element):
-            self.driver.execute_script(GUARD_CLICK, element)
+        with self.following(element, WATCH_LINK_AND_GUARD_CLICK):
             try:
                 element.click()
             except OUT_OF_REACH:
@@ -198,6 +200,11 @@ class Visitor:
             finally:
                 has_missed = self.driver.execute_script("return window.endGuard?.()")
         return not has_missed
+
+    def reconnect(self):
+        """Mend the line, and tell the till as a browser does. By itself, the till tries again only after seconds."""
+        self.site.line.mend()
+        self.driver.execute_script("dispatchEvent(new Event('online'))")
 
     def hold_requests(self, *, but):
         """Keep the page's requests waiting, except those for one path."""
@@ -212,13 +219,17 @@ class Visitor:
 
     def fill(self, label, text, *, row=None):
         """Replace the content of a field, choose an option by its text, or give a file field a path."""
-        self.wait(lambda: self._enter(self.find(FIELDS, label, row), text), f"the field {label!r} to take {text!r}")
 
-    def _enter(self, field, text):
-        if field is None:
-            return False
-        kind = field.get_attribute("type")
-        if field.tag_name == "select":
+        def enter():
+            found = self.driver.execute_script(FIND_FIELD, FIELDS, label, row)
+            if found:
+                self._enter(*found, text)
+            return found
+
+        self.wait(enter, f"the field {label!r} to take {text!r}")
+
+    def _enter(self, kind, field, text):
+        if kind.startswith("select"):
             Select(field).select_by_visible_text(text)
         elif kind in {"date", "datetime-local", "time", "month"}:  # their keys depend on the browser's locale
             script = (
@@ -229,7 +240,6 @@ class Visitor:
             field.send_keys(str(text))
         else:
             self._replace_text(field, text or Keys.DELETE)
-        return True
 
     def _replace_text(self, field, keys):
         field.send_keys(Keys.CONTROL, "a", Keys.NULL, keys)
@@ -285,3 +295,14 @@ class Visitor:
         self.driver.execute_cdp_cmd("Storage.clearDataForOrigin", {"origin": self.site.address, "storageTypes": "all"})
         entries = self.driver.get_log("browser")
         return [entry["message"] for entry in entries if entry["level"] == "SEVERE" and entry["source"] != "network"]
+
+
+@contextmanager
+def visiting(driver, site):
+    """Give a visitor, whose browser forgets the site afterwards. Fail if its console has an error."""
+    visitor = Visitor(driver, site)
+    yield visitor
+    site.line.mend()
+    errors = visitor.leave()
+    site.remove_keys()
+    assert errors == [], errors

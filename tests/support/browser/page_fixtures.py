@@ -6,7 +6,7 @@ import pytest
 
 from store_manager.app import create_app
 from tests.support.browser.browsers import HEADLESS_SHELL, served, start_chrome
-from tests.support.browser.page_driver import Visitor
+from tests.support.browser.page_driver import visiting
 from tests.support.browser.sites import Line, Site
 
 
@@ -36,9 +36,11 @@ def browser():
 @pytest.fixture
 def page(browser, site):
     """A visitor whose browser remembers nothing. An error in the browser's console fails the test."""
-    visitor = Visitor(browser, site)
-    yield visitor
-    site.line.mend()
-    errors = visitor.leave()
-    site.remove_keys()
-    assert errors == []
+    with visiting(browser, site) as visitor:
+        yield visitor
+
+
+@pytest.fixture
+def service_worker(site, monkeypatch):
+    """The till installs its service worker, and so opens without the server. That costs seconds."""
+    monkeypatch.setattr(site.line, "saves_downloads", False)

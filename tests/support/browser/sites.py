@@ -20,8 +20,8 @@ class Line:
         self._app = None
         self._requests = set()
         self.saves_downloads = True
-        """The browser caches the static files, and the till's service worker is empty. Downloading them for each
-        test takes longer than most tests do."""
+        """The browser caches the static files, and the till gets no service worker. Downloading them for each test
+        takes longer than most tests do. Even an empty worker would bypass the browser's cache in memory."""
         self.mend()
 
     def mend(self):
@@ -48,7 +48,7 @@ class Line:
         if self.is_cut or app is None:
             start_response("503 Cut", [])
         elif self.saves_downloads and environ["PATH_INFO"] == "/counter-worker.js":
-            start_response("200 OK", [("Content-Type", "text/javascript")])
+            start_response("404 Not Found", [])
             return []
         elif self.saves_downloads and environ["PATH_INFO"].startswith("/static/"):
             return app(environ, partial(_start_cacheable, start_response))
