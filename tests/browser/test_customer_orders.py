@@ -130,7 +130,7 @@ def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_th
     site.line.is_cut_by = "/orders"
     page.click("Take the deposit")
     page.see("take the deposit now", f"{zoe['name']} No nuts")
-    site.line.mend()
+    page.reconnect()
     page.see("Order saved")
     page.click("Print the slip")
     assert zoe["name"] in printed(page)
@@ -170,7 +170,7 @@ def test_an_offline_order_is_listed_by_its_note_and_is_late_but_not_ready_withou
     page.click("Orders")
     page.see("Not sent yet", name)
     page.check("till-unsent-orders")
-    site.line.mend()
+    page.reconnect()
     page.wait(lambda: "Not sent yet" not in page.text() and name in page.text(), "the sent order")
     assert find_missing(("To check", "Late"), page.row(name)) == []
     page.click(booked(site, diary)["number"])
@@ -199,7 +199,7 @@ def test_the_till_asks_for_serial_numbers_offline_and_the_sale_is_found_by_one(p
     page.type("Fitted")
     pay(page)
     page.see("1 sale waits", serial, "<b>B-2</b>", "Fitted")
-    site.line.mend()
+    page.reconnect()
     page.see("Sale complete")
     order = booked(site, bike)
     assert [line["note"] for line in order["lines"]] == [serial, "Fitted", "<b>B-2</b>", None]

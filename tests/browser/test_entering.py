@@ -49,12 +49,15 @@ def test_a_product_with_only_a_name_and_a_price_sells_without_a_question(page, s
     assert booked(site, latte)["total"] == "4.50"
 
 
-def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
+def test_a_clerk_keeps_goods_for_pick_up_with_a_note_a_time_and_a_new_customer(page, site):
     tea, name = site.product(), f"Zoé {unique_word()}"
     page.sign_in("clerk")
     open_counter(page)
-    scan(page, tea["barcode"])
+    scan(page, f"3*{tea['barcode']}")
     choose_more(page, "Customer order")
+    page.fill("Note", "Gift wrap")
+    page.fill("Pick-up day", "2031-05-04")
+    page.fill("Time (optional)", "10:30")
     page.fill("Customer\u2019s name", name)
     page.click("Save the order")
     page.see(f"“{name}” is not chosen as the customer")
@@ -65,6 +68,9 @@ def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
     page.see("Order saved")
     order = booked(site, tea)
     assert [one["order_id"] for one in site.get(f"/orders?search={name}")["orders"]] == [order["order_id"]]
+    (user,) = site.get(f"/users?search={name}")["users"]
+    assert (order["user_id"], order["note"], order["pickup_at"][:10]) == (user["user_id"], "Gift wrap", "2031-05-04")
+    assert stock_of(site, tea) == (10, 3)
 
 
 def test_a_twin_is_offered_at_the_till_and_their_note_stays_off_the_device(page, site):

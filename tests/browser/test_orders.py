@@ -143,9 +143,12 @@ def test_cancelling_asks_first_and_says_what_to_pay_back_by_which_method(page, s
     assert (seller.read(order)["status"], seller.shift()["expected"]) == ("CANCELLED", "0.00")
 
 
-def test_the_second_tap_on_cancel_does_not_confirm_it(page, site, seller):
-    order = seller.place(site.product(), 1, {"method": "CASH"})
-    open_order(page, order, width=390)
+def test_an_order_names_its_promotion_and_the_second_tap_on_cancel_does_not_confirm_it(page, site, seller):
+    tea = site.product(price="10.00")
+    site.post("/promotions", {"name": "Tea week", "kind": "each", "percent": 10, "products": [tea["product_id"]]})
+    open_order(page, seller.place(tea, 1, {"method": "CASH"}, apply_promotions=True), width=390)
+    page.see("Tea week -$1.00 GST 5% $0.45")
+
     page.click("Cancel the order")
     button = page.wait(lambda: page.find("button", "Yes, cancel"), "the question")
     centre = "const box = arguments[0].getBoundingClientRect(); return {x: box.x + 9, y: box.y + 9}"
@@ -263,54 +266,41 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
     assert (again["note"], again["lines"][0]["note"], again["has_address"]) == ("In one piece", "No rind", True)
 
 
-def test_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):
+def test_a_product_finds_its_order_or_comes_back_without_one_and_a_lost_response_raises_a_question(page, site, seller):
     sold, other = site.product(), site.product(price="10.00")
     order = seller.sell(sold)
     seller.sell(other)
+
+    def take_back(*, is_checked=False):
+        page.click("Return without a receipt")
+        page.field("Scan what comes back")
+        scan(page, other["barcode"])
+        page.see("To refund, with taxes $11.50")
+        page.click("Cash")
+        if is_checked:
+            page.check("return-without-order")
+        page.click("Save the return")
+        page.see("Refund $11.50?")
+        page.click("Save the return")
+
     page.open("/counter#/orders", width=390)
     page.see("To hand over")
     scan(page, sold["barcode"])
     page.see(f"Sales with “{sold['name']}”", order["number"])
     assert other["name"] not in page.text()
 
-    page.click("Return without a receipt")
-    page.field("Scan what comes back")
-    scan(page, other["barcode"])
-    page.see("To refund, with taxes $11.50")
-    page.click("Cash")
-    page.check("return-without-order")
-    page.click("Save the return")
-    page.see("Refund $11.50?")
-    page.click("Save the return")
-    page.see("Give back $11.50 in cash.")
-    assert seller.on_hand(other) == 10
-
-
-def test_a_return_like_one_that_was_left_without_a_response_is_booked_after_a_question(page, site, seller):
-    tea = site.product(price="10.00")
-
-    def take_back():
-        page.click("Return without a receipt")
-        page.field("Scan what comes back")
-        scan(page, tea["barcode"])
-        page.see("To refund, with taxes $11.50")
-        page.click("Cash")
-        page.click("Save the return")
-        page.see("Refund $11.50?")
-        page.click("Save the return")
-
-    page.open("/counter#/orders")
     site.line.is_cut_by = "/returns"
-    take_back()
+    take_back(is_checked=True)
     page.see("may or may not be recorded")
     site.line.mend()
+    page.resize(1280)
     page.click("Orders")
     take_back()
     page.see("This was already recorded")
-    assert seller.on_hand(tea) == 11
+    assert seller.on_hand(other) == 10
     page.click("Save it a second time")
     page.see("Give back $11.50 in cash.")
-    assert seller.on_hand(tea) == 12
+    assert seller.on_hand(other) == 11
 
 
 def test_cash_that_was_pressed_for_card_is_corrected(page, site, seller):
@@ -348,29 +338,9 @@ def test_a_clerk_without_a_manager_at_hand_sees_no_refund_or_correction(page, si
     assert not any(words in page.text() for words in ("Cancel the order", "Refund", "Correct"))
 
 
-def test_a_manager_approves_a_return_at_the_clerks_till(page, site, seller, request):
+def test_a_clerk_cancels_her_own_order_but_needs_a_manager_for_anothers_and_for_a_return(page, site, seller, request):
     tea = site.product(price="10.00")
-    order = seller.sell(tea)
-    request.addfinalizer(lambda: reopen(site.app))
-    team = Team(site.app, "Marie")
-    till = team.till_of(team.add("Ada"))
-    for name in ("store_device", "store_session"):
-        cookie = {"name": name, "value": till.get_cookie(name).value, "url": site.address}
-        page.driver.execute_cdp_cmd("Network.setCookie", cookie)
-    open_order(page, order)
-    page.click("Return items")
-    page.click("All")
-    page.click("Save the return")
-    page.click("Marie")
-    page.field("PIN of Marie")
-    assert f"Sale {order['number']} 1 \u00d7 {tea['name']} To refund: $11.50 (Cash)" in page.dialog()
-    page.type(PIN, Keys.ENTER)
-    page.see("Give back $11.50 in cash.", "Ada (approved by Marie)")
-    page.driver.get("about:blank")
-
-
-def test_a_clerk_needs_a_manager_to_cancel_anothers_unpaid_order_but_not_her_own(page, site, request):
-    body = {"items": [{"product_id": site.product()["product_id"], "quantity": 1}]}
+    sale = seller.sell(tea)
     request.addfinalizer(lambda: reopen(site.app))
     team = Team(site.app, "Marie")
     till = team.till_of(team.add("Ada"))
@@ -378,7 +348,7 @@ def test_a_clerk_needs_a_manager_to_cancel_anothers_unpaid_order_but_not_her_own
         cookie = {"name": name, "value": till.get_cookie(name).value, "url": site.address}
         page.driver.execute_cdp_cmd("Network.setCookie", cookie)
     for placer in (till, team.owner):
-        open_order(page, placer.post("/orders", json=body).json)
+        open_order(page, placer.post("/orders", json={"items": items_of(tea)}).json)
         page.click("Cancel the order")
         page.click("Yes, cancel the order")
         if placer is team.owner:
@@ -387,7 +357,17 @@ def test_a_clerk_needs_a_manager_to_cancel_anothers_unpaid_order_but_not_her_own
             page.field("PIN of Marie")
             page.type(PIN, Keys.ENTER)
         page.see("The order is cancelled.")
-        page.driver.get("about:blank")
+
+    scan(page, sale["number"])
+    page.click("Return items")
+    page.click("All")
+    page.click("Save the return")
+    page.click("Marie")
+    page.field("PIN of Marie")
+    assert f"Sale {sale['number']} 1 \u00d7 {tea['name']} To refund: $11.50 (Cash)" in page.dialog()
+    page.type(PIN, Keys.ENTER)
+    page.see("Give back $11.50 in cash.", "Ada (approved by Marie)")
+    page.driver.get("about:blank")
 
 
 BROKEN_WORDS = """
@@ -405,13 +385,16 @@ return broken;
 """
 
 
-def test_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, seller):
+def test_a_receipt_is_printed_again_whole_on_narrow_paper_and_names_the_buyer(page, site, seller):
     order = seller.sell(site.product(name="Baguette anticonstitutionnelle", price="12490.00"), 2, "CARD")
     open_order(page, order)
     page.click("Receipt options")
     page.fill("Paper of this device", "Roll, 58 mm")
+    page.fill("Customer to name on the receipt (optional)", "Garage Roy inc.")
+    page.check("order-buyer")
     page.click("Print receipt 1")
     receipt = printed(page)
+    assert "Sold to: Garage Roy inc." in receipt
     assert all(
         part in receipt for part in ("Paper & Bean", "2 \N{MULTIPLICATION SIGN} 12,490.00", "Card", order["number"])
     )
@@ -466,10 +449,3 @@ def test_a_clerk_counts_and_closes_the_till_and_a_sale_meanwhile_is_noticed(page
     page.screenshot("shift-report-printed")
     assert page.text().startswith("Paper & Bean")
     assert "Print the report" not in page.text()
-
-
-def test_an_order_names_its_promotion_before_its_taxes(page, site, seller):
-    tea = site.product(price="10.00")
-    site.post("/promotions", {"name": "Tea week", "kind": "each", "percent": 10, "products": [tea["product_id"]]})
-    open_order(page, seller.sell(tea, apply_promotions=True))
-    page.see("Tea week -$1.00 GST 5% $0.45")

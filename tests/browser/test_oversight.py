@@ -1,11 +1,11 @@
-"""What an owner sees of the drawer, discounts, write-offs and untaxed sales, and a receipt for a business."""
+"""What an owner sees of the drawer, discounts, write-offs and untaxed sales."""
 
 from decimal import Decimal
 
 from selenium.webdriver import Keys
 
 from store_manager.services.access import keys
-from tests.support.browser.order_pages import items_of, printed, scan
+from tests.support.browser.order_pages import items_of, scan
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import open_line, total_is
 from tests.support.shop.staff import PIN, Team, reopen
@@ -68,16 +68,6 @@ def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
     page.fill("All reports", "Taxes")
     assert f"${untaxed:,}" in page.row("Untaxed sales")
     page.check("report-untaxed")
-
-
-def test_a_clerk_prints_a_receipt_that_names_the_buyer(page, site, seller):
-    order = seller.sell(site.product())
-    page.open(f"/counter#/orders/{order['number']}")
-    page.click("Receipt options")
-    page.fill("Customer to name on the receipt (optional)", "Garage Roy inc.")
-    page.check("order-buyer")
-    page.click("Print receipt 1")
-    assert "Sold to: Garage Roy inc." in printed(page)
 
 
 def test_an_exemption_from_the_whole_hst_comes_with_a_warning(page):

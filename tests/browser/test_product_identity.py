@@ -23,7 +23,7 @@ def test_a_till_that_was_offline_while_a_sku_changed_books_its_sale(page, site):
         scan(page, tea["sku"])
         pay(page, "Cash", "20")
         page.see("1 sale waits")
-        site.line.mend()
+        page.reconnect()
         page.see("Sale complete")
     assert on_hand(site, tea) == 4 - 1
 

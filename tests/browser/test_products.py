@@ -121,8 +121,8 @@ def test_goods_by_weight_get_a_promotion_in_french_on_a_phone(page, site):
     assert saved["sale_until"] == "2099-01-31T18:00:00.000Z"
 
 
-def test_a_product_gets_a_photo_and_then_another(page, site, tmp_path):
-    product = site.product(quantity=None)
+def test_a_product_gets_a_photo_and_then_another_and_is_archived_and_restored(page, site, tmp_path):
+    product = site.product(quantity=3)
     (tmp_path / "text.png").write_text("no picture")
     for width in (300, 200):
         Image.new("RGB", (width, 200), "teal").save(tmp_path / f"{width}.png")
@@ -136,10 +136,6 @@ def test_a_product_gets_a_photo_and_then_another(page, site, tmp_path):
     page.wait(lambda: page.driver.execute_script(shown_width) == 200, "the second photo")
     page.check("product")
 
-
-def test_a_product_is_retired_after_a_question_and_can_be_restored(page, site):
-    product = site.product(quantity=3)
-    page.open(f"/office#{url_of(product)}")
     page.see("3 available")
     page.click("Archive")
     page.see(f"Archive {product['name']}?")

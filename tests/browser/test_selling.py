@@ -107,23 +107,29 @@ def test_yesterdays_orders_are_listed(page, site, seller, today):
     page.see(before["number"], yesterday["number"])
 
 
-def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, site, seller):
+def search_sales(page, typed, heading, found, other):
+    """The heading must be one that the page does not show yet."""
+    page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
+    page.see(heading, found["number"])
+    page.see_no("Loading")
+    assert other["number"] not in page.text()
+
+
+def test_the_office_and_the_till_find_a_sale_by_its_product_its_buyer_or_its_amount(page, site, seller, tmp_path):
     mug = site.product(price="38.00", name=f"Mug {unique_word()}")
     buyer = site.post("/users", {"name": unique_word(), "phone": "436 955-4370"})
     same_digits = site.product(price="43.69", barcode="4369000000004", sku="4370-B")
     sold, other = seller.sell(mug), seller.sell(same_digits, user_id=buyer["user_id"])
     assert sold["total"] == "43.69"
-    for address, typed in (
-        ("/office#/sales", mug["name"]),
-        ("/office#/sales", "43,69 $"),
-        ("/counter#/orders", "43.70"),
-    ):
-        page.open(address)
-        page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
-        page.see(mug["name"] + "”" if typed == mug["name"] else "Sales of $43.", sold["number"])
-        page.see_no("Loading")
-        assert other["number"] not in page.text()
-        page.screenshot(f"search-{typed[-4:]}")
+    page.open("/office#/sales")
+    search_sales(page, mug["name"], mug["name"] + "”", sold, other)
+    search_sales(page, buyer["name"], buyer["name"] + "”", other, sold)
+    assert [row["order_id"] for row in save_table(page, tmp_path, "Save as CSV")] == [other["order_id"]]
+    search_sales(page, "43,69 $", "Sales of $43.69", sold, other)
+    page.screenshot("search-office")
+    page.open("/counter#/orders")
+    search_sales(page, "43.70", "Sales of $43.70", sold, other)
+    page.screenshot("search-till")
 
 
 def test_a_number_that_could_be_an_amount_also_finds_a_size_a_code_a_reference_or_a_buyer(page, site, seller):
@@ -131,22 +137,11 @@ def test_a_number_that_could_be_an_amount_also_finds_a_size_a_code_a_reference_o
     water = site.product(name="Water 1,75 L", sku="WATER-8823", barcode="5901234123457")
     sold = seller.sell(water, user_id=buyer["user_id"], reference="27.15")
     other = seller.sell(site.product(sku="882390"), reference="2715")
+    page.open("/counter#/orders")
     for typed in ("1.75", "8823", "590123", "27.15", "7264"):
-        page.open("/counter#/orders")
-        page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
-        page.see("Sales of $", sold["number"])
-        page.see_no("Loading")
-        assert other["number"] not in page.text()
-
-
-def test_the_sales_of_a_buyer_are_saved_as_they_were_found(page, site, seller, tmp_path):
-    tea, user = site.product(), site.post("/users", {"name": unique_word()})
-    sold = seller.sell(tea, user_id=user["user_id"])
-    seller.sell(tea)
-    page.open("/office#/sales")
-    page.fill("Receipt, customer, product or amount", user["name"])
-    page.see(user["name"] + "”", sold["number"])
-    assert [row["order_id"] for row in save_table(page, tmp_path, "Save as CSV")] == [sold["order_id"]]
+        page.fill("Receipt, customer, product or amount", "zzz" + Keys.ENTER)  # ends the former result
+        page.see("Nothing matches")
+        search_sales(page, typed, "Sales of $", sold, other)
 
 
 def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site, seller):

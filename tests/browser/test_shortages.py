@@ -20,9 +20,8 @@ def sell_anyway(page):
     page.see("To pay")
 
 
-@pytest.mark.parametrize("is_offline", [False, True])
-def test_an_abandoned_basket_and_a_corrected_typo_leave_nothing_in_the_stock(page, site, is_offline):
-    tea = site.product(5, price="1.00")
+def test_an_abandoned_basket_and_a_corrected_typo_leave_nothing_in_the_stock(page, site):
+    tea = site.product(8, price="1.00")
     page.sign_in("clerk")
     open_counter(page)
     scan(page, f"30*{tea['barcode']}")
@@ -32,20 +31,21 @@ def test_an_abandoned_basket_and_a_corrected_typo_leave_nothing_in_the_stock(pag
     page.see("Remove everything")
     page.click("Empty the basket")
     total_is(page, "$0.00")
-    assert figures(site, tea) == (5, 5, 0)
+    assert figures(site, tea) == (8, 8, 0)
 
-    scan(page, f"30*{tea['barcode']}")
-    sell_anyway(page)
-    site.line.is_cut = is_offline
-    page.click("Back")
-    open_line(page, tea)
-    page.fill("Quantity", "3" + Keys.ENTER)
-    total_is(page, "$3.00")
-    pay(page)
-    page.see("Sale complete, saved offline" if is_offline else SOLD)
-    site.line.mend()
-    page.see(SOLD)
-    assert figures(site, tea) == (2, 2, 0)
+    for is_offline, left in ((False, 5), (True, 2)):
+        scan(page, f"30*{tea['barcode']}")
+        sell_anyway(page)
+        site.line.is_cut = is_offline
+        page.click("Back")
+        open_line(page, tea)
+        page.fill("Quantity", "3" + Keys.ENTER)
+        total_is(page, "$3.00")
+        pay(page)
+        page.see("Sale complete, saved offline" if is_offline else SOLD)
+        page.reconnect()
+        page.see(SOLD)
+        assert figures(site, tea) == (left, left, 0)
 
 
 def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_count(page, site):
@@ -56,7 +56,7 @@ def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_cou
     site.line.is_cut_by = "/sales"
     page.click("Card")
     page.see("1 sale waits")
-    site.line.mend()
+    page.reconnect()
     page.see(SOLD)
     assert figures(site, tea) == (0, 0, 2)
 
@@ -158,7 +158,7 @@ def test_a_reserved_unit_is_sold_offline_and_an_offline_order_waits_too(page, si
     choose_more(page, "Customer order")
     page.click("Save the order")
     page.see("2 sales wait")
-    site.line.mend()
+    page.reconnect()
     page.see("Order saved")
     assert figures(site, vase) == (0, 0, 2)
 

@@ -198,8 +198,13 @@ def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_type
     ada, name = team.add("Ada", "owner"), unique_word()
     become(page, team.till_of(ada))
     page.open("/office#/staff")
+    page.click("Link for a guest")
+    assert "Web shop" not in page.field("Role").text, "this role is only for a key"
+    page.click("Cancel")
     page.click("New access key")
     page.fill("Name of the program", name)
+    page.fill("Role", "Web shop")
+    page.see("only its own orders and customers")
     team.owner.patch(f"/staff/{ada}", json={"pin": OTHER_PIN})
     page.click("Create")
     page.see("Sign in to go on", "Pick your name")
@@ -208,22 +213,7 @@ def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_type
     type_pin(page, "Ada", OTHER_PIN)
     page.see("smk_")
     [key] = team.owner.get("/keys").json["keys"]
-    assert (key["name"], key["created_by"]) == (name, "Ada")
-
-
-def test_the_role_of_a_web_shop_is_offered_for_a_key_and_not_for_a_link(page, team):
-    become(page, team.owner)
-    page.open("/office#/staff")
-    page.click("Link for a guest")
-    assert "Web shop" not in page.field("Role").text
-    page.click("Cancel")
-    page.click("New access key")
-    page.fill("Name of the program", "Online")
-    page.fill("Role", "Web shop")
-    page.see("only its own orders and customers")
-    page.click("Create")
-    page.see("smk_")
-    assert [key["role"] for key in team.owner.get("/keys").json["keys"]] == ["webshop"]
+    assert (key["name"], key["role"], key["created_by"]) == (name, "webshop", "Ada")
 
 
 def fill_basket(page, team):
@@ -264,8 +254,7 @@ def test_a_sale_that_waited_for_a_removed_clerk_asks_for_a_pin_and_keeps_its_sel
     page.click("Close")
     team.owner.delete(f"/staff/{ada}")
     page.hold_requests(but="/shop")  # so the till hears that the session has ended before its sale gets a response
-    site.line.mend()
-    page.driver.execute_script("dispatchEvent(new Event('online'))")
+    page.reconnect()
     page.see("Sign in to go on")
     page.release_requests()
     page.see("Pick your name", "Sign in to go on")

@@ -31,24 +31,15 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     assert f"{enough['sku']} 4 0 4" in page.row(enough["name"])
 
 
-def test_a_scanned_pack_adds_the_units_of_its_base_product(page, site):
-    can = site.product(10)
-    pack = site.product(pack_of=can["product_id"], pack_units=6)
-    page.open("/office#/delivery")
-    scan(page, pack["barcode"], pack["barcode"], can["barcode"])
-    page.wait(lambda: page.field(f"Quantity of {can['name']}").get_attribute("value") == "13", "13 units")
-    page.click("Save the delivery")
-    page.wait(lambda: site.get(f"/stocks/{can['product_id']}")["quantity"] == 23, "the new stock")
-
-
-def test_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site):
+def test_a_clerk_books_a_delivery_with_packs_once_although_the_response_is_lost(page, site):
     tea, new, cheese = site.product(), site.product(quantity=None), site.product(quantity=500, unit="g")
-    unknown = unique_barcode()
+    pack, unknown = site.product(pack_of=tea["product_id"], pack_units=6), unique_barcode()
     page.sign_in("clerk")
     page.open("/office#/delivery", width=390)
     page.field("Scan a barcode").send_keys(tea["barcode"] + Keys.TAB)
-    scan(page, unknown, tea["barcode"], new["sku"], tea["barcode"], cheese["barcode"])
+    scan(page, unknown, pack["barcode"], pack["barcode"], new["sku"], tea["barcode"], cheese["barcode"])
     page.see(f"{unknown} \N{EN DASH} No product has this code or name.", cheese["name"])
+    page.wait(lambda: page.field(f"Quantity of {tea['name']}").get_attribute("value") == "14", "2 units and 2 packs")
     page.click("Save the delivery")
     page.see(f"Correct the quantity of {cheese['name']}.")
     page.fill(f"Quantity of {cheese['name']}", "1,25")
@@ -60,7 +51,7 @@ def test_a_clerk_books_a_delivery_once_although_the_response_is_lost(page, site)
     page.reload()
     page.click("Save the delivery")
     page.see("3 products were received.")
-    assert [on_hand(site, product) for product in (tea, new, cheese)] == [13, 1, 1750]
+    assert [on_hand(site, product) for product in (tea, new, cheese)] == [24, 1, 1750]
 
 
 def test_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(page, site):

@@ -34,10 +34,8 @@ def search(page, text, expected):
     page.wait(lambda: list_shown(page) == expected, f"only {expected} for {text!r}")
 
 
-def test_a_search_opens_the_operations_that_have_all_words_also_those_of_the_shops_pages(page):
-    page.open("/swagger")
-    page.field("Search the operations")
-    page.screenshot("swagger-start")
+def search_by_several_words(page):
+    """A search opens the operations that have all words, also those of the shop's pages."""
     search(page, " Archive  SUPPLIERS delete", ["DELETE /suppliers/{supplier_id}"])
     search(page, "create a customer", ["POST /users", "POST /batches/customers"])
     page.see("2 operations")
@@ -59,8 +57,11 @@ def test_a_search_opens_the_operations_that_have_all_words_also_those_of_the_sho
     assert list_shown(page) == [], "the groups are closed again"
 
 
-def test_an_operation_shows_its_own_errors_folds_the_common_ones_and_can_be_executed(page):
+def test_an_operation_is_found_shows_its_own_errors_folds_the_common_ones_and_can_be_executed(page):
     page.open("/swagger")
+    page.field("Search the operations")
+    page.screenshot("swagger-start")
+    search_by_several_words(page)
     search(page, "post /products create a product", ["POST /products", "POST /batches/products"])
     page.driver.find_element("css selector", "#operations-products-create_product button").click()
     page.see("409 SKU_TAKEN Another product has this SKU", "Common errors")

@@ -46,18 +46,7 @@ def test_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     page.see(order["number"], "Print the receipt")
 
 
-def test_the_receipt_of_a_sale_without_a_name_is_printed(page, site):
-    tea = site.product()
-    open_counter(page)
-    scan(page, tea["barcode"])
-    pay(page)
-    page.click("Print the receipt")
-    receipt = printed(page)
-    assert tea["name"] in receipt
-    assert booked(site, tea)["number"] in receipt
-
-
-def test_a_product_is_found_by_barcode_also_with_tab_and_a_french_layout(page, site):
+def test_barcodes_with_tab_or_a_french_layout_are_sold_and_the_receipt_is_printed_without_a_name(page, site):
     tea = site.product()
     open_counter(page)
     page.type(tea["barcode"], Keys.TAB)
@@ -68,6 +57,12 @@ def test_a_product_is_found_by_barcode_also_with_tab_and_a_french_layout(page, s
         page.driver.execute_cdp_cmd("Input.dispatchKeyEvent", key)
     page.type(Keys.ENTER)
     total_is(page, "$8.70")
+
+    pay(page)
+    page.click("Print the receipt")
+    receipt = printed(page)
+    assert tea["name"] in receipt
+    assert booked(site, tea)["number"] in receipt
 
 
 def test_the_field_takes_whole_codes_and_only_offers_parts(page, site):
@@ -116,7 +111,7 @@ def test_a_sale_is_paid_in_two_parts_and_a_double_tap_sells_nothing_more(page, s
     tile = page.driver.find_element("css selector", ".picks li button")
     page.driver.execute_script("arguments[0].dispatchEvent(new MouseEvent('click', {detail: 2, bubbles: true}))", tile)
     assert "Sale complete, saved offline" in page.text()
-    site.line.mend()
+    page.reconnect()
     page.see(SOLD)
     assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [
         ("CARD", "12.00"),
@@ -316,16 +311,16 @@ def test_goods_are_sold_by_weight_and_by_scale_label(page, site):
 def test_a_service_and_a_variant_are_sold_from_tiles(page, site):
     category, family = unique_word(), unique_word()
     repair = site.product(tracked=False, price="25.00", category=category)
-    for size, price in (("S", 10), ("M", 11)):
-        site.product(name=family, family=family, options={"Size": size}, price=price, category=category)
+    for size, units in (("S", 0), ("M", 3)):
+        site.product(units, name=family, family=family, options={"Size": size}, price=11, category=category)
     open_counter(page)
     page.click(category)
     page.click(repair["name"])
     page.click(family)
-    page.see(f"Choose a variant of {family}.")
+    page.see(f"Choose a variant of {family}.", "S 0 left M 3 left")
     assert page.driver.find_element("id", "said").get_attribute("class") == "said good"
     page.screenshot("till-variants")
-    page.click("M $11.00")
+    page.click("M 3 left")
     total_is(page, "$36.00")
     pay(page, "Cash")
     page.see(SOLD)
@@ -371,25 +366,6 @@ def test_a_parked_sale_survives_a_reload_and_emptying_asks_first(page, site):
     page.click("Resume")
     total_is(page, "$4.35")
     page.see_no("Resume")
-
-
-def test_goods_are_kept_for_pick_up_with_note_time_and_customer(page, site):
-    tea, name = site.product(), unique_word()
-    user = site.post("/users", {"name": name, "email": f"{name}@example.com"})
-    open_counter(page)
-    scan(page, f"3*{tea['barcode']}")
-    choose_more(page, "Customer order")
-    page.fill("Note", "Gift wrap")
-    page.fill("Pick-up day", "2031-05-04")
-    page.fill("Time (optional)", "10:30")
-    page.fill("Customer\u2019s name", name)
-    page.click(name)
-    page.check("till-pickup")
-    page.click("Save the order")
-    page.see("Order saved")
-    order = booked(site, tea)
-    assert (order["user_id"], order["note"], order["pickup_at"][:10]) == (user["user_id"], "Gift wrap", "2031-05-04")
-    assert stock_of(site, tea) == (10, 3)
 
 
 def test_an_order_is_changed_at_its_prices_and_no_change_or_basket_is_lost(page, site):

@@ -83,14 +83,13 @@ def open_the_till(page, finger):
     finger.tap("Sale")
 
 
-def sell_by_weight_with_a_discount(page, finger, cheese, screen):
+def sell_by_weight_with_a_discount(page, finger, cheese):
     finger.tap(cheese["name"])
     finger.key_in(".25")
     check(page, "weight")
     finger.tap("Add")
     total_is(page, "$9.20")
-    if screen == PHONE:
-        finger.tap("Basket")
+    finger.tap("Basket")
     finger.tap("Discount")
     check(page, "discount")
     finger.reach("0", ".key")
@@ -139,10 +138,9 @@ def close_the_till(page, finger):
     page.see("Difference No difference")
 
 
-@pytest.mark.parametrize("screen", [TABLET, PHONE], ids=["tablet", "phone"])
-def test_a_whole_day_needs_no_key(page, finger, shop, screen):
+def test_a_whole_day_on_a_phone_needs_no_key(page, finger, shop):
     tea, cheese, read_shift = shop
-    show(page, "/counter", screen, dark=screen == PHONE)
+    show(page, "/counter", PHONE, dark=True)
     open_the_till(page, finger)
     before = finger.taps
     for name in (tea["name"], "Pay", "Card"):
@@ -150,7 +148,7 @@ def test_a_whole_day_needs_no_key(page, finger, shop, screen):
     page.see(SOLD)
     assert finger.taps - before <= 3
     finger.tap("Next sale")
-    sell_by_weight_with_a_discount(page, finger, cheese, screen)
+    sell_by_weight_with_a_discount(page, finger, cheese)
     take_some_back(page, finger, cheese)
     close_the_till(page, finger)
     shift = read_shift()

@@ -1,4 +1,4 @@
-"""The shop's own payment methods, a mistyped closing, alarms, sizes, and a scan while the till loads."""
+"""The shop's own payment methods, a mistyped closing, alarms, and a scan while the till loads."""
 
 import threading
 
@@ -6,7 +6,6 @@ from selenium.webdriver import Keys
 
 from store_manager.services.shop import regions
 from store_manager.services.system import alarms, disks
-from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import booked, open_counter, pay, scan, total_is
 from tests.support.shop.tills import configured_shop, pick
 
@@ -35,8 +34,7 @@ def test_an_added_method_pays_offline_and_refunds(page, site):
         page.click("Lunch pass")
         page.click("Cash")
         page.see("Sale complete, saved offline")
-        site.line.mend()
-        page.driver.execute_script("dispatchEvent(new Event('online'))")
+        page.reconnect()
         order = booked(site, tea)
         assert [pick(one, "method amount") for one in order["entries"]] == [["MEAL_VOUCHER", "8.00"], ["CASH", "2.00"]]
 
@@ -95,15 +93,6 @@ def test_a_manager_sees_alarms_and_corrects_a_closing_but_a_clerk_does_not(page,
         page.see("Ada", "No difference")
         page.see_no("Correct the count")
         page.see_no("The backup disk is missing")
-
-
-def test_the_choice_of_a_size_shows_its_stock(page, site):
-    family = unique_word()
-    for size, units in (("S", 0), ("M", 3)):
-        site.product(units, name=family, family=family, options={"Size": size})
-    open_counter(page)
-    page.click(family)
-    page.see("S 0 left M 3 left")
 
 
 def test_scans_before_the_till_is_drawn_reach_the_basket(page, site, monkeypatch):

@@ -61,10 +61,27 @@ def second_tab(page):
         page.driver.switch_to.window(first)
 
 
-def test_a_second_click_where_a_dialog_was_books_no_payment(page, site):
-    tea = site.product(0)
+def test_a_second_click_on_pay_or_where_a_dialog_was_books_no_payment(page, site):
+    tea, sold_out = site.product(), site.product(0)
     open_counter(page)
     scan(page, tea["barcode"])
+    button = page.wait(lambda: page.find("button", "Pay"), "Pay").rect
+    point, at_s = (
+        {"x": button["x"] + button["width"] - 20, "y": button["y"] + button["height"] / 2},
+        clocks.system_time().timestamp(),
+    )
+    click_at(page, point, at_s)
+    page.see("To pay")
+    assert (
+        page.driver.execute_script("return document.elementFromPoint(...arguments).id", *point.values()) == "pay-card"
+    )
+    click_at(page, point, at_s + 0.2)
+    page.driver.execute_script("document.getElementById('pay-cash')?.click()")
+    page.see(SOLD)
+    assert booked(site, tea)["payment_method"] == "CASH"
+
+    scan(page, sold_out["barcode"])
+    page.see_no(SOLD)
     page.click("Pay")
     button = page.wait(lambda: page.find("button", "Sell anyway"), "the question").rect
     point, at_s = {"x": button["x"] + 9, "y": button["y"] + 9}, clocks.system_time().timestamp()
@@ -76,7 +93,7 @@ def test_a_second_click_where_a_dialog_was_books_no_payment(page, site):
     click_at(page, point, at_s + 0.3, count=2)
     page.driver.execute_script("document.getElementById('pay-cash')?.click()")
     page.see(SOLD)
-    assert booked(site, tea)["payment_method"] == "CASH"
+    assert booked(site, sold_out)["payment_method"] == "CASH"
 
 
 def test_a_half_paid_sale_outlives_its_tab_and_does_not_come_back_once_it_is_paid(page, site):
@@ -192,26 +209,6 @@ def test_points_pay_a_part_and_come_back_as_points(page, site, seller):
     page.see("To refund: $1.50 (Points)", "To refund: $10.00 (Cash)")
     page.click("Save the return")
     page.see("$1.50 went back into the customer", "Give back $10.00 in cash.")
-
-
-def test_a_second_click_on_pay_books_no_payment(page, site):
-    tea = site.product()
-    open_counter(page)
-    scan(page, tea["barcode"])
-    button = page.wait(lambda: page.find("button", "Pay"), "Pay").rect
-    point, at_s = (
-        {"x": button["x"] + button["width"] - 20, "y": button["y"] + button["height"] / 2},
-        clocks.system_time().timestamp(),
-    )
-    click_at(page, point, at_s)
-    page.see("To pay")
-    assert (
-        page.driver.execute_script("return document.elementFromPoint(...arguments).id", *point.values()) == "pay-card"
-    )
-    click_at(page, point, at_s + 0.2)
-    page.driver.execute_script("document.getElementById('pay-cash')?.click()")
-    page.see(SOLD)
-    assert booked(site, tea)["payment_method"] == "CASH"
 
 
 @pytest.mark.usefixtures("seller")

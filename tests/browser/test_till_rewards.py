@@ -101,7 +101,7 @@ def sell_at_trade_prices(page, site, wine):
     site.line.is_cut = True
     page.click("Card")
     page.see("Sale complete, saved offline", f"Customer: {name}", "Trade price -$8.00")
-    site.line.mend()
+    page.reconnect()
     sale = booked(site, wine)
     assert (sale["total"], sale["customer_group"], sale["flags"]) == ("82.78", "Trade", [])
 
@@ -170,7 +170,7 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     pay(page)
     page.see("Sale complete, saved offline", "Tea week -$2.00", "Points earned 90")
     page.check("till-rewards-slip")
-    site.line.mend()
+    page.reconnect()
     page.see("Sale complete")
     sale = booked(site, tea)
     assert (sale["total"], sale.get("flags") or [], sale["points"]["earned"]) == ("20.70", [], 90)
@@ -316,7 +316,7 @@ def test_an_owner_makes_a_kit_which_the_till_sells_offline_and_takes_back(page, 
     page.see_no("SN-B")
     pay(page)
     page.see("Sale complete, saved offline", "Starter set -$6.00")
-    site.line.mend()
+    page.reconnect()
     page.see_no("saved offline")
     sale = booked(site, tea)
     assert (sale["total"], sale.get("flags") or []) == ("44.84", [])
