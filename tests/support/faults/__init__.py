@@ -2,6 +2,7 @@
 
 `cases` has the requests, `sweeps` the rules, and `half_states` their exceptions. `views` reads what a store shows.
 `servers` runs the store repeatably, `wires` plays the faults, and `tables` returns to an earlier state of the database.
+`tests/integration/http/test_field_effects.py` also uses that server.
 
 A new writing endpoint joins the sweep with its first case in `tests/support/effects`. Put a missing case, or a further
 situation, into `cases`. Only the `half_states` may remain. Parallel writes run in one fixed order, so a race needs its

@@ -19,13 +19,16 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import caches
 from store_manager.http.contexts import EXTENSION
+from store_manager.maintenance.audit import checksums
 from store_manager.services.access import pins
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.catalogue import photos
 from store_manager.services.requests import long_reports
-from store_manager.services.system import leases
+from store_manager.services.shop import currencies
+from store_manager.services.system import leases, store_id
 from store_manager.services.upkeep import jobs
 from tests.support.database import keyspaces
+from tests.support.effects.shop import Shop
 from tests.support.faults.tables import Tables
 from tests.support.faults.wires import Wire
 
@@ -63,6 +66,16 @@ class Server:
     def __init__(self, app, database):
         self.app, self.clock, self.dice, self.tables = app, Clock(), random.Random(), Tables(database)
         self.wire = Wire(database.raw, self.tables, self.clock)
+
+    def new_shop(self):
+        """Return the `Shop` of an empty store, at minute 0. The clock runs until the next restart."""
+        self.restart({}, 0)
+        self.clock.step = clocks.TICK
+        currencies.fix(currencies.DEFAULT)
+        store_id.read_id()
+        shop = Shop(self.app.test_client())
+        shop.server = self
+        return shop
 
     def restart(self, state, minute, *, is_open=False):
         """Be a new process at this minute of the trial. An open one asks for no access key."""
@@ -110,8 +123,9 @@ def repeatable_server(settings, database):
         patch.setattr(os, "urandom", server.dice.randbytes)
         patch.setattr(random, "_urandom", server.dice.randbytes)
         patch.setattr(futures.ThreadPoolExecutor, "submit", _run_at_once)
-        patch.setattr(long_reports, "wait", lambda reports, _: futures.wait(reports))
+        patch.setattr(long_reports, "_wait_for", lambda _key, report, _timeout_s: report())
         patch.setattr(leases, "_keep", lambda *_: None)
+        patch.setattr(checksums, "GROUPS", 256)  # enough for a few orders, and each audit reads all of them
         for module, slow in ((photos, "resize"), (pins, "is_right")):
             patch.setattr(module, slow, cache(getattr(module, slow)))
         try:

@@ -12,18 +12,14 @@ from collections import Counter
 from copy import copy
 from dataclasses import dataclass
 
-from store_manager import clocks
 from store_manager.database.statements import Kind
-from store_manager.services.shop import currencies
-from store_manager.services.system import store_id
 from tests.support.effect_operations import ROUTES, prepare
-from tests.support.effects.shop import Shop
 from tests.support.faults import half_states
 from tests.support.faults.cases import CASES, OPERATIONS, Special
 from tests.support.faults.views import Viewer, list_differences
 from tests.support.faults.wires import Fault
 
-PREPARED, REQUESTED, RECOVERED, LANDED, RETRIED, RECOVERED_AGAIN = 0, 3, 6, 7, 8, 11
+REQUESTED, RECOVERED, LANDED, RETRIED, RECOVERED_AGAIN = 3, 6, 7, 8, 11
 """The minutes of a trial's steps."""
 
 SUCCESS, UNKNOWN, UNCHANGED = "success", "OUTCOME_UNKNOWN", "DATABASE_UNAVAILABLE"
@@ -43,12 +39,7 @@ class Trial:
 
 def sweep(server, name, faults):
     """Return a trial for each of these faults at each write of a case."""
-    server.restart({}, PREPARED)
-    server.clock.step = clocks.TICK
-    currencies.fix(currencies.DEFAULT)
-    store_id.read_id()
-    with Shop(server.app.test_client()) as shop:
-        shop.server = server
+    with server.new_shop() as shop:
         case = _PreparedCase(server, name, shop)
         return [
             case.play(fault, at)
