@@ -32,7 +32,7 @@ from store_manager.services.stock import balances, ledger_archive, reservations
 from store_manager.utils import parallel
 from tests.support import crashes
 from tests.support.crashes import CrashError, crash_in
-from tests.support.database.keyspaces import own_keyspace, reset, used
+from tests.support.database.keyspaces import reset
 from tests.support.load.dying_servers import AT_ONCE, Shop
 from tests.support.shop import shops
 
@@ -42,22 +42,15 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.models.products import Product
     from store_manager.settings import Settings
-    from tests.support.database.cassandra_fixtures import Place
 
 pytestmark = pytest.mark.rotates
 
 
-@pytest.fixture(scope="module")
-def keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Settings]:
-    with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        yield own
-
-
 @pytest.fixture
-def shop(keyspace: Settings, database: Database) -> Iterator[Shop]:
-    with used(keyspace):
-        reset(database)
-        yield Shop(keyspace, database)
+def shop(settings: Settings, database: Database) -> Shop:
+    """The only shop of the store, because the tests audit all of it."""
+    reset(database)
+    return Shop(settings, database)
 
 
 def test_cancelling_an_order(shop: Shop) -> None:
@@ -151,15 +144,17 @@ def test_creating_a_product_with_a_barcode(shop: Shop) -> None:
 
 def test_changing_a_barcode(shop: Shop) -> None:
     barcodes = [(str(uuid4().int)[:13], str(uuid4().int)[:13]) for _ in range(30)]
-    made = [shops.new_product(barcode=old) for old, _ in barcodes]
-    changes = (
-        partial(products.change, product.product_id, {"barcode": new, "name": "New"}, None)
-        for product, (_, new) in zip(made, barcodes, strict=True)
-    )
-    killed = shop.crash_at_each_write(changes)
+    made: list[Product] = []
+
+    def changing() -> Iterator[Callable[[], object]]:
+        for old, new in barcodes:
+            made.append(shops.new_product(barcode=old))
+            yield partial(products.change, made[-1].product_id, {"barcode": new, "name": "New"}, None)
+
+    killed = shop.crash_at_each_write(changing())
     assert killed >= 5
     repair_all()
-    for product, pair in zip(made[: killed + 1], barcodes, strict=False):
+    for product, pair in zip(made, barcodes, strict=False):
         has = products.get(product.product_id).barcode
         [free] = {*pair} - {has}
         assert find_by(barcode=free) == []

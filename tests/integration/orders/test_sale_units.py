@@ -31,25 +31,14 @@ from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.stock import balances, operations
 from tests.support import audits, crashes
 from tests.support.crashes import CrashError, crash_in
-from tests.support.database.keyspaces import own_keyspace, used
 from tests.support.shop import shops
 from tests.support.shop.ledgers import balance, movements_of
 from tests.support.shop.money_shops import new_key
 from tests.support.upgrades import unfinished_upgrade
 
+pytestmark = pytest.mark.usefixtures("database")
+
 CARD = Tender("CARD")
-
-
-@pytest.fixture(scope="module")
-def keyspace(database, settings, cassandra):
-    with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        yield own
-
-
-@pytest.fixture(autouse=True)
-def _in_own_keyspace(keyspace):
-    with used(keyspace):
-        yield
 
 
 class Sale:

@@ -16,31 +16,25 @@ from store_manager.services.catalogue import products
 from store_manager.services.samples import first_start, pictures
 from store_manager.services.shop import currencies
 from store_manager.services.upkeep import currency_changes
-from tests.support.database.keyspaces import clear, own_keyspace, used
+from tests.support.database.keyspaces import clear
 from tests.support.upgrades import unfinished_upgrade
 
 LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
 
 
-@pytest.fixture(scope="module")
-def own(database, settings, cassandra):
-    with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        yield own
-
-
 @pytest.fixture
-def api(own, database):
+def api(settings, database):
     """A caller of a store after its first start, with the sample products."""
-    with used(own):
-        clear(database)
-        currency_changes.prepare(own)
-        list(first_start.load("CAD"))
-        yield create_app(own, database).test_client()
+    clear(database)
+    currency_changes.prepare(settings)
+    list(first_start.load("CAD"))
+    return create_app(settings, database).test_client()
 
 
-def test_the_pages_of_a_shop_wait_for_its_country_but_callers_do_not(api, own, database):
-    shop = create_app(own, database)
-    shop.extensions[EXTENSION] = replace(shop.extensions[EXTENSION], settings=replace(own, store_address="lea.local"))
+def test_the_pages_of_a_shop_wait_for_its_country_but_callers_do_not(api, settings, database):
+    shop = create_app(settings, database)
+    with_address = replace(settings, store_address="lea.local")
+    shop.extensions[EXTENSION] = replace(shop.extensions[EXTENSION], settings=with_address)
     client = shop.test_client()
     assert (api.get("/shop").json["needs_opening"], client.get("/shop").json["needs_opening"]) == (False, True)
     assert client.post("/products", json=LAMP).json["currency"] == "CAD"
@@ -82,7 +76,7 @@ def photograph(api):
     return api.put(f"/products/{id_of(api, 'LAMP-1')}/photo", data=pictures.draw("MUG"))
 
 
-def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
+def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, settings):
     retired = id_of(api, "CABLE-C")
     assert api.delete(f"/products/{retired}").status_code == 204
     chosen = api.patch("/shop", json={"currency": " jpy", "timezone": "asia/tokyo"}).json
@@ -93,7 +87,7 @@ def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
 
     api.patch("/shop", json={"currency": "EUR"})
     caches.forget()
-    currency_changes.prepare(own)
+    currency_changes.prepare(settings)
     assert prices(api)["MOUSE-1"] == ("24.95", "EUR")
     assert products.restore(UUID(retired)).currency == "EUR"
     assert {api.get(f"/products/{id_of(api, sku)}/photo").mimetype for sku in prices(api)} == {"image/jpeg"}
@@ -143,7 +137,7 @@ def test_prices_wait_for_an_interrupted_change_which_any_server_finishes(api, mo
     assert sell(api).json["currency"] == prices(api)["MOUSE-1"][1] == "JPY"
 
 
-def test_settings_win_and_a_refused_request_changes_nothing(api, own, database):
+def test_settings_win_and_a_refused_request_changes_nothing(api, settings, database):
     with unfinished_upgrade():
         for body in ({"currency": "EUR"}, {"timezone": "Asia/Tokyo"}):
             assert api.patch("/shop", json=body).json["code"] == "UPGRADE_UNFINISHED"
@@ -155,7 +149,7 @@ def test_settings_win_and_a_refused_request_changes_nothing(api, own, database):
     assert api.patch("/shop", json={"currency": "EUR"}, headers={"If-Match": '"7"'}).status_code == 412
     assert prices(api)["MOUSE-1"][1] == "CAD"
 
-    configured = replace(own, store_currency="EUR", store_timezone="Europe/Paris")
+    configured = replace(settings, store_currency="EUR", store_timezone="Europe/Paris")
     currency_changes.prepare(configured)
     client = create_app(configured, database).test_client()
     shown = client.get("/shop").json
@@ -165,14 +159,14 @@ def test_settings_win_and_a_refused_request_changes_nothing(api, own, database):
     assert "STORE_TIMEZONE" in client.patch("/shop", json={"timezone": "UTC"}).json["detail"]
 
 
-def test_a_store_of_an_older_version_keeps_the_currency_of_its_prices(api, own, database):
+def test_a_store_of_an_older_version_keeps_the_currency_of_its_prices(api, settings, database):
     api.patch("/shop", json={"currency": "EUR"})
     create(api)
     for has_record in (True, False):
-        database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.shop_versions WHERE scope = 'currency'")
+        database.raw.execute(f"DELETE FROM {settings.cassandra_keyspace}.shop_versions WHERE scope = 'currency'")
         metadata_rows.record(CURRENCY, "EUR" if has_record else "")
         caches.forget()
         with pytest.raises(SettingError, match="STORE_CURRENCY is JPY, but the prices of this store are in EUR"):
-            currency_changes.prepare(replace(own, store_currency="JPY"))
-        currency_changes.prepare(own)
+            currency_changes.prepare(replace(settings, store_currency="JPY"))
+        currency_changes.prepare(settings)
         assert (currencies.current(), currencies.is_fixed()) == ("EUR", True)

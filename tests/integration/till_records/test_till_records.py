@@ -34,6 +34,8 @@ from tests.support.shop.locations import NORTH, add_till
 from tests.support.shop.tills import TillClient, pick
 from tests.support.upgrades import unfinished_upgrade
 
+pytestmark = pytest.mark.one_location
+
 TILLS = ("front", "side", "busy", "sly", "idle")
 
 
@@ -173,10 +175,10 @@ def add_and_erase_customer(till):
     return user_id
 
 
-def remove_store_id(database, own):
+def remove_store_id(database, settings):
     """Return the store's id, and leave the store without it, as the backups of earlier releases are."""
     store_id = identity.read_id()
-    database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.store_facts WHERE name = 'store_id'")
+    database.raw.execute(f"DELETE FROM {settings.cassandra_keyspace}.store_facts WHERE name = 'store_id'")
     return store_id
 
 
@@ -219,60 +221,59 @@ def quiet(*_):
 def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - one story, in its order
     """Lose a store, restore it, let the tills upload, sell again, and apply with interruptions."""
     path, seen = tmp_path_factory.mktemp("records") / "shop.backup", SimpleNamespace()
-    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
-        app = create_app(
-            replace(own, request_timeout_s=50, order_pending_limit_s=120), database
-        )  # one sale spans the backup
-        shop.change(presets.expand({"preset": "quebec", "tills": [{"till": till} for till in TILLS]}, "CAD"))
-        shop.change({"loyalty": LoyaltyRule(points=5, per=Decimal("1.00"))})
-        seen.regular = str(shops.new_user().user_id)
-        front, side, busy, sly = tills = [Till(app, till) for till in TILLS[:4]]
-        seen.never_restored = front.get("/restore"), front.post("/restore/uploads", {}, status=409)
-        front.move_cash("FLOAT", "100.00")
-        early = SimpleNamespace(sale=front.sell_units(2), card=front.sell_card("30.00"))
-        early.order = front.post("/orders", {"items": front.items()})
-        early.larger_order = TillClient(app).post("/orders", {"items": front.items(3)})
-        group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
-        seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
-        tiers = {"kind": "tiers", "customer_groups": ["Trade"], "steps": [{"from": 1, "price": "8.37"}]}
-        seen.tiers = front.post("/promotions", {"name": "Trade", **tiers})
-        early.trader = seen.trader = str(shops.new_user(name="Garage Roy", customer_group="Trade").user_id)
-        pack = {"sku": "DUO", "name": "Duo", "price": "18.00", "pack_of": side.product_id, "pack_units": 2}
-        early.packs = [{"product_id": side.post("/products", pack)["product_id"], "quantity": 1}]
-        side.sell_units()
-        seen.erased, seen.store_ids = add_and_erase_customer(side), [remove_store_id(database, own)]
-        seen.delivered = shops.new_product(20, price=Decimal("10.00"), cost=Decimal("4.00")).product_id
-        seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)
-        half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
-        with pytest.MonkeyPatch.context() as patch:
-            decide = order_rows.complete_sale
+    patient = replace(settings, request_timeout_s=50, order_pending_limit_s=120)  # one sale spans the backup
+    app = create_app(patient, database)
+    shop.change(presets.expand({"preset": "quebec", "tills": [{"till": till} for till in TILLS]}, "CAD"))
+    shop.change({"loyalty": LoyaltyRule(points=5, per=Decimal("1.00"))})
+    seen.regular = str(shops.new_user().user_id)
+    front, side, busy, sly = tills = [Till(app, till) for till in TILLS[:4]]
+    seen.never_restored = front.get("/restore"), front.post("/restore/uploads", {}, status=409)
+    front.move_cash("FLOAT", "100.00")
+    early = SimpleNamespace(sale=front.sell_units(2), card=front.sell_card("30.00"))
+    early.order = front.post("/orders", {"items": front.items()})
+    early.larger_order = TillClient(app).post("/orders", {"items": front.items(3)})
+    group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
+    seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
+    tiers = {"kind": "tiers", "customer_groups": ["Trade"], "steps": [{"from": 1, "price": "8.37"}]}
+    seen.tiers = front.post("/promotions", {"name": "Trade", **tiers})
+    early.trader = seen.trader = str(shops.new_user(name="Garage Roy", customer_group="Trade").user_id)
+    pack = {"sku": "DUO", "name": "Duo", "price": "18.00", "pack_of": side.product_id, "pack_units": 2}
+    early.packs = [{"product_id": side.post("/products", pack)["product_id"], "quantity": 1}]
+    side.sell_units()
+    seen.erased, seen.store_ids = add_and_erase_customer(side), [remove_store_id(database, settings)]
+    seen.delivered = shops.new_product(20, price=Decimal("10.00"), cost=Decimal("4.00")).product_id
+    seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)
+    half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
+    with pytest.MonkeyPatch.context() as patch:
+        decide = order_rows.complete_sale
 
-            def back_up_first(*arguments, **options):
-                saving.save(database, path, on_progress=quiet)
-                return decide(*arguments, **options)
+        def back_up_first(*arguments, **options):
+            saving.save(database, path, on_progress=quiet)
+            return decide(*arguments, **options)
 
-            patch.setattr(order_rows, "complete_sale", back_up_first)
-            seen.half_done = side.post("/sales", half_done)
-        seen.codes = work_a_day(front, side, early)
-        seen.points = use_points(side, seen.regular)
-        seen.statement = use_account(side)
-        seen.sold_after_delivery = sell_after_a_delivery(side, seen.delivered)
-        seen.customers, seen.new_points = add_customers(side)
-        seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
-        busy.sell_units(1, {"gift_card": seen.spent_twice})
-        busy.post(f"{busy.shift()}/closing", {"counted": "19.00", "left_in_drawer": "10.00"})
-        newcomer = Till(app, "busy")
-        user = newcomer.post("/users", {"name": "Ada", "email": "ada@example.ca"})
-        seen.of_newcomer = newcomer.sell_units(user_id=user["user_id"])
-        busy.records += newcomer.records
-        sly.take_back(changed)
-        sly.sell_units(), sly.sell_units()
-        sly.records[-2] = sly.records[-2][:40] + sly.records[-2][41:] + "A"
-        seen.late, restored_at = open_a_branch(app), clocks.now()
-        seen.late.sell_units()  # a move to another machine: the old store still sells after the restore
-    with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
+        patch.setattr(order_rows, "complete_sale", back_up_first)
+        seen.half_done = side.post("/sales", half_done)
+    seen.codes = work_a_day(front, side, early)
+    seen.points = use_points(side, seen.regular)
+    seen.statement = use_account(side)
+    seen.sold_after_delivery = sell_after_a_delivery(side, seen.delivered)
+    seen.customers, seen.new_points = add_customers(side)
+    seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
+    busy.sell_units(1, {"gift_card": seen.spent_twice})
+    busy.post(f"{busy.shift()}/closing", {"counted": "19.00", "left_in_drawer": "10.00"})
+    newcomer = Till(app, "busy")
+    user = newcomer.post("/users", {"name": "Ada", "email": "ada@example.ca"})
+    seen.of_newcomer = newcomer.sell_units(user_id=user["user_id"])
+    busy.records += newcomer.records
+    sly.take_back(changed)
+    sly.sell_units(), sly.sell_units()
+    sly.records[-2] = sly.records[-2][:40] + sly.records[-2][41:] + "A"
+    seen.late, restored_at = open_a_branch(app), clocks.now()
+    seen.late.sell_units()  # a move to another machine: the old store still sells after the restore
+    # The spare keyspace may have the id of this store already, from the migrations that an earlier restore brought.
+    with own_keyspace(database, settings, kept=cassandra.temporary) as restored, used(restored):
         seen.store_ids.append(identity.read_id())
-        backups.run(own, "restore", path, "--yes")
+        backups.run(restored, "restore", path, "--yes")
         seen.store_ids.append(identity.read_id())
         for till in tills:
             till.app = app
