@@ -29,9 +29,7 @@ def shop(app, database, travel):
     new_shop = NewShop(Stockroom(app), travel)
     new_shop.create_product()
     yield new_shop
-    findings = StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(new_shop.item["product_id"]))
-    reset(database)
-    assert findings == []
+    assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(new_shop.item["product_id"])) == []
 
 
 def count_in_a_batch(shop, quantity, **more):

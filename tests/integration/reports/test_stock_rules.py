@@ -35,8 +35,7 @@ def shop(app, database, travel):
     reset(database)
     new_shop = NewShop(Stockroom(app), travel)
     new_shop.create_product()
-    yield new_shop
-    reset(database)
+    return new_shop
 
 
 def read_examples(page):
