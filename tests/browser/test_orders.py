@@ -212,6 +212,20 @@ def test_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
     }
 
 
+def test_a_refused_swap_keeps_its_form_and_changes_nothing(page, site, seller):
+    tea, mug = site.product(price="10.00"), site.product(price="20.00")
+    order = seller.place(tea, 1, {"method": "CARD"})
+    open_order(page, order)
+    page.click("Swap")
+    page.field("Scan the new items")
+    scan(page, mug["barcode"])
+    page.see("To pay: $11.50")
+    site.delete(f"/products/{mug['product_id']}")
+    page.click("Save the swap")
+    page.see("This product is no longer on sale.", "What the customer no longer wants")
+    assert seller.read(order)["status"] == "PAID"
+
+
 def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(page, site, seller):
     cheese = site.product(1200, price="10.00", unit="g", price_per=1000)
     user_id = site.post("/users", {"name": "Zoé Roy"})["user_id"]

@@ -50,6 +50,8 @@ def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
     page.click(f"Shirt {word}")
     see_names(page, f"Shirt {word}", "S", "L", "Pen 1")
     assert page.row("2 variants").endswith("60 from $28.00")
+    page.click(f"Shirt {word}")
+    see_names(page, f"Shirt {word}", "Pen 1")
     page.fill("Name, SKU or barcode", "shirt")
     page.see("2 products")
     page.resize(390, dark=True)

@@ -154,7 +154,7 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
     page.see(order["number"])
     page.check("flagged")
     page.click(order["number"])
-    page.see("was sold at $10.00.", "price was $12.00.", "2 sold, but only 1 in stock")
+    page.see(f"{tea['name']} was sold at $10.00.", "price was $12.00.", "2 sold, but only 1 in stock")
     page.fill("Note", "Old price tag")
     page.click("Mark as reviewed")
     page.see("This offline sale was reviewed")

@@ -4,7 +4,7 @@ import io
 import re
 from datetime import timedelta
 from types import SimpleNamespace
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 
@@ -49,6 +49,7 @@ def test_the_sales_of_a_future_clock_are_finished_and_listed_and_the_feed_goes_o
         clock_reset.flag_sales(first, last)
     flagged = api.get("/sales/flagged")["orders"]
     assert [[flag["kind"] for flag in one["flags"]] for one in flagged] == [["CLOCK"], ["CLOCK"]]
+    assert all(lifecycle.get(UUID(one["order_id"])).head.settled for one in flagged), "no intent would finish them"
     assert right["order_id"] not in str(flagged)
     assert watermark.find_time() < clocks.now()
     assert api.get(f"/events?after={cursor}", status=410)["code"] == "CURSOR_EXPIRED"

@@ -22,6 +22,7 @@ from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import authorities, presence, root_certificate
 from store_manager.hosting.network.addresses import parse_host
+from store_manager.hosting.node.nodes import initial_nodes
 from store_manager.hosting.setup import invitations
 from store_manager.maintenance.cluster import repair_schedule
 from store_manager.services.system.repair_alarms import FULL, PAXOS
@@ -65,6 +66,16 @@ def test_nodes_have_their_own_tokens_and_a_replacement_is_not_its_own_seed():
     run(f"{CREATE} {SHOP}")
     assert len({json.loads(text)["initial_token"] for text in read_each("private/cassandra/cassandra.yaml")}) == 3
     assert '"seeds": "192.0.2.22,192.0.2.23"' in read_each("private/cassandra/replacing.yaml")[0]
+
+
+def test_a_machines_node_is_set_as_those_of_the_lab_apart_from_addresses_and_logins(tmp_path):
+    run(f"{CREATE} {SHOP}")
+    machine = json.loads(read_each("private/cassandra/cassandra.yaml")[0])
+    node = initial_nodes(tmp_path, 3, "127.0.7", "store-manager", heap_mb=256)[0]
+    node.write_files()
+    lab = json.loads((node.directory / "conf/cassandra.yaml").read_text())
+    differing = {name for name in machine.keys() & lab.keys() if machine[name] != lab[name]}
+    assert differing == {"listen_address", "rpc_address", "seed_provider", "authenticator", "authorizer"}
 
 
 def test_each_shop_has_its_own_password_which_is_never_overwritten():

@@ -36,6 +36,13 @@ def question_of(content, **hints):
     return caught.value.details["reason"], [one["goods"] for one in caught.value.details.get("choices", ())]
 
 
+@pytest.mark.parametrize("remark", [b"<!-- 1 -->", b"<?print 1?>"])
+def test_a_remark_between_elements_or_inside_a_value_changes_nothing(remark):
+    remarked = re.sub(rb"(<[^/?][^>]*>[^<]?)", rb"\1" + remark, XML)
+    assert b">2" + remark + b"00<" in remarked
+    assert values_of(remarked, target=STORE) == values_of(XML, target=STORE)
+
+
 def test_a_line_that_is_called_a_total_is_only_left_out():
     with read(SupplierInvoice([MUGS, Billed("Total care", 0, "5.00")]).ubl(), STORE) as sheet:
         assert (sheet.refused, sheet.total, sheet.left_out) == (0, 90, 5)
