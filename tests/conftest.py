@@ -49,6 +49,7 @@ pytest_plugins = (
     "tests.support.browser.page_fixtures",
     "tests.support.races",
     "tests.support.plugins.skips",
+    "tests.support.plugins.sums",
     "tests.support.plugins.through_backups",
     "tests.support.plugins.tiers",
     "tests.support.plugins.times",

@@ -58,6 +58,7 @@ def test_the_store_as_it_is_keeps_every_rule_where_each_bug_would_break_one(app:
 
 
 @pytest.mark.rotates
+@pytest.mark.breaks_sums
 @pytest.mark.parametrize(("plant", "rule"), BUGS)
 def test_a_planted_bug_is_found(plant: Plant, rule: Rule, app: Flask, tmp_path: Path) -> None:
     assert rule in {breach.rule for breach in check(record(app, tmp_path / "history.jsonl", act_by_script, plant))}
@@ -92,6 +93,7 @@ def test_the_store_as_it_is_keeps_every_rule_for_money(app, tmp_path):
 
 
 @pytest.mark.rotates
+@pytest.mark.breaks_sums
 @pytest.mark.parametrize(("plant", "rule"), money.BUGS)
 def test_a_planted_money_bug_is_found(plant, rule, app, tmp_path):
     history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, plant)
