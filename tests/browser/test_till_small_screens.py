@@ -6,7 +6,7 @@ import pytest
 
 from store_manager.models.shop import LoyaltyRule
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import items, open_counter, open_line, scan
+from tests.support.browser.till_driver import items, open_counter, open_line, scan, wait_until_installed
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 
@@ -140,7 +140,7 @@ def pay_in_three_parts(page, fits):
     fits("sold", "Vente suivante")
 
 
-def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, fits):
+def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, fits, request):
     teas, cheese, customer, sale, order = shop
     page.open("/counter", language="fr")
     page.click("Ada")
@@ -182,7 +182,9 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     page.click("Compter et")
     fits("closing", "Espèces comptées", "Comparer")
 
+    request.getfixturevalue("service_worker")  # without it, a longer notice asks the clerk to keep the page open
     open_counter(page, language="fr")
+    wait_until_installed(page)
     scan(page, teas[0]["barcode"])
     site.line.is_cut = True
     page.driver.execute_script("dispatchEvent(new Event('online'))")
