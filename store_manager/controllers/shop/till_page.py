@@ -58,8 +58,11 @@ def describe_release() -> tuple[str, dict[str, str]]:
     """Return a name that changes with anything that the page consists of, and the hash of each file that it loads."""
     linked = [STATIC / name for template in TEMPLATES for name in _LINK.findall(template.read_text("utf-8"))]
     loaded = [*linked, *STATIC.glob("till/*.webmanifest")]
+    known = set(loaded)
     for module in loaded:  # the list grows by what each module imports
-        loaded += [path for path in _examine(module)[1] if path not in loaded and path.is_file()]
+        imported = [path for path in _examine(module)[1] if path not in known and path.is_file()]
+        known.update(imported)
+        loaded += imported
     files = {path.relative_to(WEB).as_posix(): _examine(path)[0] for path in sorted(loaded)}
     others = [_examine(path)[0] for path in (WORKER, *TEMPLATES)]
     return hashlib.sha256(json.dumps([files, others, PAGE.texts]).encode()).hexdigest()[:16], files
