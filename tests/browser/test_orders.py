@@ -222,7 +222,7 @@ def test_a_refused_swap_keeps_its_form_and_changes_nothing(page, site, seller):
     page.see("To pay: $11.50")
     site.delete(f"/products/{mug['product_id']}")
     page.click("Save the swap")
-    page.see("This product is no longer on sale.", "What the customer no longer wants")
+    page.see("A product or customer in this does not exist any more.", "What the customer no longer wants")
     assert seller.read(order)["status"] == "PAID"
 
 

@@ -47,9 +47,9 @@ def test_the_sales_of_a_future_clock_are_finished_and_listed_and_the_feed_goes_o
     for _ in range(2):
         clock_reset.reset_derived_data(database, last)
         clock_reset.flag_sales(first, last)
-    flagged = api.get("/sales/flagged")["orders"]
+        flagged = api.get("/sales/flagged")["orders"]
+        assert [lifecycle.get(UUID(one["order_id"])).head.settled for one in flagged] == [True, True]
     assert [[flag["kind"] for flag in one["flags"]] for one in flagged] == [["CLOCK"], ["CLOCK"]]
-    assert all(lifecycle.get(UUID(one["order_id"])).head.settled for one in flagged), "no intent would finish them"
     assert right["order_id"] not in str(flagged)
     assert watermark.find_time() < clocks.now()
     assert api.get(f"/events?after={cursor}", status=410)["code"] == "CURSOR_EXPIRED"
