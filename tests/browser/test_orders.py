@@ -212,7 +212,7 @@ def test_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
     }
 
 
-def test_a_refused_swap_keeps_its_form_and_changes_nothing(page, site, seller):
+def test_a_refused_swap_keeps_its_form_and_one_of_a_changed_order_ends(page, site, seller):
     tea, mug = site.product(price="10.00"), site.product(price="20.00")
     order = seller.place(tea, 1, {"method": "CARD"})
     open_order(page, order)
@@ -223,6 +223,10 @@ def test_a_refused_swap_keeps_its_form_and_changes_nothing(page, site, seller):
     site.delete(f"/products/{mug['product_id']}")
     page.click("Save the swap")
     page.see("A product or customer in this does not exist any more.", "What the customer no longer wants")
+
+    site.patch(f"/orders/{order['order_id']}", {"note": "By a colleague"})
+    page.click("Save the swap")
+    page.see("An order has changed in the meantime, so nothing was swapped.", "By a colleague")
     assert seller.read(order)["status"] == "PAID"
 
 
