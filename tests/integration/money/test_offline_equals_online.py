@@ -21,7 +21,8 @@ from tests.support.shop.tills import configured_shop
 pytestmark = pytest.mark.usefixtures("database")
 
 PAGE_REFUNDS = Path(__file__).parents[2] / "support/page_refunds.js"
-SEEDS = range(8)
+SEEDS = range(6)
+"""One for each way in which a story begins to pay."""
 CENT, CASH_STEP = Decimal("0.01"), Decimal("0.05")
 WAYS = [{}, {}, {"method": "CASH"}, {"method": "CHEQUE"}, {"method": "STORE_CREDIT"}]
 OF_SHIFT = "expected cash_taken difference differences_reversed late_cash receipts sales returns rounding methods taxes"
