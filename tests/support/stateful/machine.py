@@ -32,8 +32,12 @@ from tests.support.stateful.amounts import RefusedError, cents
 from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
 from tests.support.stateful.model import ACCOUNT, CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
 
-PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01")
-COSTS, UNIT_COSTS = ("1.13", "0.07", "12.50"), ("0.3333", "2.035", "17.00", "0.00")
+PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01", "0.00")
+COSTS, UNIT_COSTS = ("1.13", "0.07", "12.50", "0.00"), ("0.3333", "2.035", "17.00", "0.00")
+DISCOUNTS = (
+    *({"percent": percent} for percent in (15, 33, 100, 0)),
+    *({"amount": amount} for amount in ("0.07", "2.00", "0.00")),
+)
 RATES = {
     "quebec": {"standard": {"GST": 5, "QST": Fraction("9.975")}, "reduced": {"GST": 5}, "zero": {}},
     "france": {"standard": {"VAT20": 20}, "reduced": {"VAT5.5": Fraction("5.5")}, "zero": {}},
@@ -430,9 +434,7 @@ class StoreMachine(RuleBasedStateMachine):
     def some_basket(self):
         items = self.items_of(self.some_for_sale())
         discounts = [
-            self.pick({"percent": 15}, {"percent": 33}, {"amount": "0.07"}, {"amount": "2.00"}, {"percent": 100})
-            | self.pick({}, {"line": len(items) - 1})
-            | {"reason": "Damaged"}
+            self.pick(*DISCOUNTS) | self.pick({}, {"line": len(items) - 1}) | {"reason": "Damaged"}
             for _ in range(self.pick(0, 0, 1, 2))
         ]
         basket = {"user_id": self.user_id, "items": items} | self.some_promotions()
@@ -467,6 +469,8 @@ class StoreMachine(RuleBasedStateMachine):
 
     def partial_payment(self):
         card, credit, part = {"gift_card": self.card["code"]}, {"store_credit": self.user_id}, {"amount": "1.03"}
+        if self.one_in(10):
+            return {"method": "CARD", "amount": "0.00"}
         points = {"method": "STORE_POINTS"}
         if self.model.limit and self.one_in(3):
             return {"method": "STORE_ACCOUNT"} | self.pick({}, part)
@@ -497,7 +501,7 @@ class StoreMachine(RuleBasedStateMachine):
             delta = self.pick(12, 5, -2, -15)
             cost = {"unit_cost": self.pick(*UNIT_COSTS)} if delta > 0 and self.one_in(2) else {}
             return {"delta": delta, "reason": "RECEIVED" if cost else "CORRECTION"} | cost
-        return {"quantity": self.pick(30, 20, 2)} if kind == "counts" else {"price": self.pick(*PRICES)}
+        return {"quantity": self.pick(30, 20, 2, 0)} if kind == "counts" else {"price": self.pick(*PRICES)}
 
     # Actions
 
@@ -587,7 +591,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action()
     def set_sale_price(self):
-        product_id, body = self.pick(*self.model.products), {"sale_price": self.pick("2.49", "0.09", None)}
+        product_id, body = self.pick(*self.model.products), {"sale_price": self.pick("2.49", "0.09", "0.00", None)}
         self.send("PATCH", f"/products/{product_id}", body, lambda shop, _: shop.set_sale_price(product_id, body))
 
     @action(2)
@@ -630,7 +634,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @document_action(3, is_on_the_way(Purchase))
     def receive_a_purchase(self, number):
-        more = self.pick({}, {"freight": "1.01"}, {"freight": "0.07", "allow_more": True})
+        more = self.pick({}, {"freight": "1.01"}, {"freight": "0.00"}, {"freight": "0.07", "allow_more": True})
         self.make_step(number, "arrivals", self.some_of_document(number) | more, "receive")
 
     @document_action(2, has_arrived_from_supplier)
@@ -671,7 +675,8 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action()
     def close_shift(self):
-        body, expected = {"counted": "42.35", "left_in_drawer": self.pick("10.00", "0.00")}, self.model.drawer
+        counted, left = self.pick(("42.35", "10.00"), ("42.35", "0.00"), ("0.00", "0.00"))
+        body, expected = {"counted": counted, "left_in_drawer": left}, self.model.drawer
         report = self.send("POST", f"/tills/{self.till}/shifts/{self.model.shift}/closing", body, Shop.close)
         assert cents(report["difference"]) == cents(body["counted"]) - expected
 

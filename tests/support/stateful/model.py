@@ -53,7 +53,7 @@ class Product:
 
     def charged(self, location):
         price = self.prices.get(location, self.price)
-        return min(self.sale_price or price, price)
+        return price if self.sale_price is None else min(self.sale_price, price)
 
     def value_at(self, unit_cost, units):
         return rounded(Fraction(unit_cost) * 100 * units / self.price_per)
@@ -354,7 +354,7 @@ class Shop:
                 amounts[index] if line.product_id and discount.get("line", index) == index else 0
                 for index, line in enumerate(order.lines)
             ]
-            off = cents(discount.get("amount", 0)) or rounded(Fraction(sum(bases) * discount["percent"], 100))
+            off = cents(discount.get("amount", 0)) + rounded(Fraction(sum(bases) * discount.get("percent", 0), 100))
             require(off <= sum(bases) or not is_new, INVALID)
             amounts = [left - part for left, part in zip(amounts, spread(min(off, sum(bases)), bases), strict=True)]
         rates = [self.products[line.product_id].rates if line.product_id else {} for line in order.lines]
@@ -446,7 +446,7 @@ class Shop:
     def _take(self, order, tender):
         due = order.total - order.paid
         amount = collected = cents(tender["amount"]) if "amount" in tender else due
-        require(amount <= due, INVALID)
+        require(0 < amount <= due or amount == due, INVALID)
         if "tendered" in tender:
             account, collected = CASH, rounded(amount, self.cash_step)
             if cents(tender["tendered"]) < collected:
