@@ -75,7 +75,7 @@ from store_manager.services.unique_values import claims
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
 from tests.support.crashes import crash_in
-from tests.support.database.keyspaces import own_keyspace, reset, used
+from tests.support.database.keyspaces import reset, spare_keyspace, used
 from tests.support.database.schemas import migrate
 from tests.support.load import concurrent_buyers
 from tests.support.shop import shops
@@ -141,8 +141,11 @@ class Plants:
 
 @pytest.fixture(scope="module")
 def planted_keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Plants]:
-    with own_keyspace(database, settings, kept=cassandra.temporary) as own:
-        yield Plants(database, own)
+    with spare_keyspace(database, settings, cassandra) as spare:
+        with used(spare):
+            database.prepare()
+        yield (plants := Plants(database, spare))
+        plants.run("TRUNCATE @words")  # its deletion would hide the next minutes' writes
 
 
 @pytest.fixture

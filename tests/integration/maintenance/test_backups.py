@@ -28,6 +28,7 @@ from store_manager.maintenance.backups.errors import BackupFailed, BackupInvalid
 from store_manager.maintenance.backups.targets import Target
 from store_manager.models.order_values import value_goods
 from store_manager.models.parties import Party
+from store_manager.schema.own_tables import BOOK
 from store_manager.services.access import devices, keys, staff
 from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products, supplier_matches, suppliers
@@ -57,13 +58,15 @@ from store_manager.services.stock import balances, consignment_moves
 from store_manager.services.system import backup_records
 from store_manager.settings import Settings
 from tests.support import audits, backups, crashes
-from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.database.keyspaces import spare_keyspace, used
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.ledgers import balance
 from tests.support.shop.money_shops import new_key
 from tests.support.shop.purchasing import held
 from tests.support.shop.tills import configured_shop
+
+pytestmark = pytest.mark.one_location
 
 RESTORED, AFTER_ORDERS, SECOND_ROUND = "restored", "recent changes, round 1", "recent changes, round 2"
 UNIT, CASH = Decimal("11.50"), Tender("CASH")
@@ -609,16 +612,9 @@ def restored(database, settings, cassandra, tmp_path_factory):
             if awaited == (f"{step} {rows}" if rows else step):
                 waiting[running] = next(running)
 
-    with (
-        own_keyspace(database, settings, kept=cassandra.temporary) as source,
-        own_keyspace(database, settings, kept=cassandra.temporary) as target,
-    ):
+    with spare_keyspace(database, settings, cassandra) as target:
         tills = [uuid4().hex for _ in STORIES]
-        with (
-            used(source),
-            configured_shop(tills=[{"till": one} for one in tills]),
-            pytest.MonkeyPatch.context() as patch,
-        ):
+        with configured_shop(tills=[{"till": one} for one in tills]), pytest.MonkeyPatch.context() as patch:
             patch.setattr(table_rows, "ROWS_PER_PAGE", 5)
             patch.setattr(saving, "MARGIN_S", 0)  # so that no order is recent just because the test is quick
             stories = {name: tell(Shop(database, tills.pop())) for name, tell in STORIES.items()}
@@ -628,7 +624,7 @@ def restored(database, settings, cassandra, tmp_path_factory):
         with used(target), pytest.raises(BackupFailed, match="has no products"):
             saving.save(database, path, on_progress=quiet)  # on a new machine, before the restore
         output = backups.run(target, "restore", path, "--yes")
-        yield SimpleNamespace(path=path, source=source, target=target, stories=stories, output=output)
+        yield SimpleNamespace(path=path, source=settings, target=target, stories=stories, output=output)
 
 
 @pytest.fixture(autouse=True)
@@ -670,19 +666,29 @@ def test_only_the_oldest_backups_of_the_keyspace_are_deleted(database, restored,
     assert {one.name for one in tmp_path.iterdir()} == {saved.address.rpartition("/")[2], dated[-1], *others}
 
 
-def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(database, restored, tmp_path, monkeypatch):
+@pytest.fixture
+def later_migration(database, settings, tmp_path):
+    """A folder with a migration, which the run's keyspace forgets after the test."""
+    (tmp_path / "0900_later.py").write_text(LATER_MIGRATION)
+    yield str(tmp_path)
+    table = f"{settings.cassandra_keyspace}.schema_migrations"
+    database.raw.execute(f"DELETE FROM {table} WHERE book = %s AND name = '0900_later'", [BOOK])
+
+
+def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(
+    database, restored, later_migration, tmp_path, monkeypatch
+):
     monkeypatch.setattr(saving, "MARGIN_S", 0)
     key, target, other = keys.create("Marie", "clerk").key, restored.target, restored.source
     saving.save(database, path := tmp_path / "again", on_progress=quiet)
     expired = [{"name": "expired", "value": "x"}, 1, 1]
     first, rest = gzip.decompress(path.read_bytes()).split(b"\n", 1)
     path.write_bytes(gzip.compress(b"\n".join([first, orjson.dumps(["store_facts", "expired", 0, [expired]]), rest])))
-    (tmp_path / "0900_later.py").write_text(LATER_MIGRATION)
     with used(other):
         metadata_rows.record(backup_records.RESTORING, "interrupted")
         with pytest.raises(DatabaseUnavailable, match="restore has not finished"):
             saving.save(database, path, on_progress=quiet)
-        output = backups.run(replace(other, schema_migrations=str(tmp_path)), "restore", path, "--yes", "--keep-keys")
+        output = backups.run(replace(other, schema_migrations=later_migration), "restore", path, "--yes", "--keep-keys")
         assert "Marie (clerk)" in output
         assert (keys.get(key.key_id).revoked_at, metadata_rows.find("expired"), metadata_rows.find("later")) == (
             None,

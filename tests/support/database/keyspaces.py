@@ -65,6 +65,7 @@ def spare_keyspace(database: Database, settings: Settings, cassandra: Place) -> 
             sync_new_keyspace(database, spare)
             _synced_spares.add(name)
         clear(database)
+        _finish_upgrades()
     yield spare
     is_removed_with_node = cassandra.temporary or name.startswith(kept_node.PREFIX)
     if not is_removed_with_node:
@@ -124,11 +125,15 @@ def _truncate_all(raw: Any, tables: list[str]) -> None:
 def reset(database: Database) -> None:
     """Make the keyspace in use an empty store that has started, so its first request costs no more than the others."""
     clear(database)
+    _finish_upgrades()
+    currencies.fix(currencies.DEFAULT)
+
+
+def _finish_upgrades() -> None:
     if not upgrades.read():  # a test has applied migrations
         from tests.support.upgrades import open_gates  # noqa: PLC0415 - pytest has to load its plugins first
 
         open_gates()
-    currencies.fix(currencies.DEFAULT)
 
 
 def finish_background_work() -> None:
