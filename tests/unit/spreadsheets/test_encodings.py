@@ -95,6 +95,8 @@ def test_utf_16_without_a_mark_is_asked_about(name, encoding, answer):
     assert f"{encoding}: SKU;Name;Price C1;{name};7,50" in labels_of(content)
     assert labels_of(content, encoding="windows-1252") == labels_of(content)
     assert name_of(content, encoding=answer) == name
+    with pytest.raises(SpreadsheetUnreadable, match="from line 1 on"):
+        name_of(content)
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])

@@ -46,7 +46,7 @@ _UNDECODED = re.compile("[\udc80-\udcff]")
 def require_encoding(file: BinaryIO, answer: str | None) -> str:
     """Return the encoding in which the whole file decodes. Raises a Fault that asks for it, with the file's words.
 
-    The `answer` counts only where the question would be asked, so a script's option can't garble a file in UTF-8.
+    The `answer` counts only where the question would be asked, so a script's option can't garble valid UTF-8.
     """
     encoding = _decode(file, "utf-8")
     if encoding is None and answer:
@@ -90,15 +90,16 @@ def _encoding_question(file: BinaryIO) -> Fault:
     if _NUL_IN_FIRST_LINE.match(start.decode("latin-1")):
         names: tuple[str, ...] = _UTF_16
         sample = start[:_UTF_16_SHOWN_BYTES]
+        line = "1"
     else:
         names = OLDER
         sample = b", ".join(_pick_words(file))
+        line = str(_find_line_not_in_utf8(file))
     choices = []
     for name in names:
         words = re.sub("[\t\r\n]+", " ", sample.decode(name, "ignore")).strip(" ")
         if not _CONTROL.search(words) and _decode(file, name):
             choices.append(Choice("in_encoding", None, values={"encoding": name, "words": words}, encoding=name))
-    line = str(_find_line_not_in_utf8(file))
     if not choices:
         return Fault("unknown_encoding", sentence="no_encoding_fits", line=line)
     return Question("unknown_encoding", choices, line=line)
