@@ -4,11 +4,14 @@
 readonly start_times=(12:00 00:01 23:45 05:30) # of the tests without a database, in UTC
 readonly recent_hours=4
 
-choose_quarter() { # sets $quarter_options for pytest, and says in the summary what they are
+choose_quarter() { # sets $quarter_options for pytest, and says now and in the summary what they are
     local hash own quarter since
-    hash=$(git rev-parse HEAD:store_manager) || fail 'the tests need a clone, not an archive'
-    own=$((16#${hash:0:8} % 4 + 1))
-    quarter=${CI_QUARTER:-$own}
+    if hash=$(git rev-parse HEAD:store_manager 2>/dev/null); then
+        own=$((16#${hash:0:8} % 4 + 1))
+        quarter=${CI_QUARTER:-$own}
+    else # without a history, nothing says which tests have changed
+        own=1 quarter=all
+    fi
     case $quarter in
     all) quarter_options=$(seed_and_time_of "$own") ;;
     [1-4])
@@ -17,7 +20,7 @@ choose_quarter() { # sets $quarter_options for pytest, and says in the summary w
         ;;
     *) fail "CI_QUARTER is 1, 2, 3, 4 or all, not $quarter" ;;
     esac
-    note "Quarter: $quarter ($quarter_options)"
+    echo "Quarter: $quarter ($quarter_options)" | tee -a "$report/notes"
 }
 
 seed_and_time_of() { echo "--seed=$1 --start-at=${start_times[$1 - 1]}"; } # QUARTER

@@ -49,8 +49,6 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.rotates
-
 PATIENCE_S = 60.0
 
 

@@ -76,19 +76,14 @@ def list_files(root):
     return {path for path in paths if (root / path).exists() and not Path(path).match("my_*")}
 
 
-def list_changed(root, commit):
-    """Return the paths in which the working tree differs from a commit."""
-    paths = _ask_git(root, "diff", "-z", "--name-only", "--no-renames", commit, "--")
-    return frozenset(paths | _ask_git(root, "ls-files", "-z", "--others", "--exclude-standard"))
-
-
-def find_change(root, commit):
+def find_change(root, commit, folder="."):
     """Compare the working tree with a commit. A changed file of tests runs itself, and makes no area due."""
-    paths = list_changed(root, commit)
+    paths = _ask_git(root, "diff", "-z", "--name-only", "--no-renames", commit, "--", folder)
+    paths |= _ask_git(root, "ls-files", "-z", "--others", "--exclude-standard", folder)
     areas = read_areas(root)
     owners = {find_owner(path, areas) for path in paths if not is_test_file(path)} - {None}
     tests = tuple(beginning for area in owners for beginning in area.tests)
-    return Change(paths, frozenset(area.name for area in owners), tests)
+    return Change(frozenset(paths), frozenset(area.name for area in owners), tests)
 
 
 def _ask_git(root, *arguments):

@@ -14,7 +14,7 @@ TABLE = """
 files = ["services/", "/docs/stock"]
 tests = ["integration/stock/"]
 [mail]
-files = ["services/mail/"]
+files = ["services/mail/", "/tests/support/mail_cases"]
 tests = ["integration/mail/"]
 [all_operations]
 files = ["/tests/areas.toml", "/.gitignore"]
@@ -74,12 +74,17 @@ def test_a_change_runs_the_quick_tests_and_those_of_its_area(project, changed, t
 
 
 @pytest.mark.slow
-def test_a_changed_file_of_tests_runs_outside_its_quarter(project):
-    options = ("--quarter=2", "--changed-since=HEAD")
-    assert "operation_of_mail" not in run_pytest(project, *options).passed
-    with (project / "tests/integration/test_operations.py").open("a") as file:
-        file.write("  # changed")
-    assert "operation_of_mail" in run_pytest(project, *options).passed
+@pytest.mark.parametrize(
+    ("changed", "is_run"),
+    [
+        ("store_manager/services/mail/smtp.py", False),
+        ("tests/integration/test_operations.py", True),
+        ("tests/support/mail_cases.py", True),
+    ],
+)
+def test_a_test_runs_outside_its_quarter_if_its_file_or_its_cases_have_changed(project, changed, is_run):
+    write_files(project, {changed: FILES.get(changed, "") + "  # changed"})
+    assert ("operation_of_mail" in run_pytest(project, "--quarter=2", "--changed-since=HEAD").passed) == is_run
 
 
 def test_a_moved_file_concerns_both_areas_also_after_its_commit(project):

@@ -89,6 +89,17 @@ def test_a_release_runs_all_quarters_and_a_wrong_choice_is_refused(run_ci, tmp_p
         assert re.fullmatch(rf"error: {name} .* {value}\n", refused.stderr)
 
 
+def test_an_archive_runs_all_quarters(run_ci, tmp_path):
+    shutil.rmtree(tmp_path / ".git")
+    assert "Quarter: all" in run_ci("sound", GIT_CEILING_DIRECTORIES=str(tmp_path.parent)).stdout
+
+
+def test_nodes_fail_replicas_heal_and_a_shop_grows_in_every_quarter():
+    files = [*ROOT.glob("tests/cluster/*.py"), *ROOT.glob("tests/machines/*.py")]
+    assert {"test_dead_nodes.py", "test_healing.py", "test_growth.py"} <= {file.name for file in files}
+    assert [file.name for file in files if "mark.rotates" in file.read_text()] == []
+
+
 def test_the_changes_are_those_of_the_last_four_hours_or_since_a_named_commit(run_ci, tmp_path):
     commits = {}
     for time in ("09:00", "09:30", "13:10"):
@@ -126,6 +137,7 @@ def test_only_a_run_without_failures_says_that_all_is_well(run_ci):
 def test_an_interrupted_run_lets_its_job_clean_up_and_starts_no_other(tmp_path):
     command = ["bash", ".ci/run", "long", "sound"]
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True, start_new_session=True) as run:
+        assert run.stdout.readline().startswith("Quarter: ")
         assert run.stdout.readline() == "begun\n"
         os.killpg(run.pid, signal.SIGINT)
         assert "Selling" not in run.stdout.read()

@@ -4,7 +4,7 @@ A test without a database is quick, unless it has the mark `slow`. Any other tes
 `quick`. The mark of a test counts before that of its file.
 
 All tests don't fit the budget of `.ci/run`. So costly slow tests have the mark `rotates`, which puts each into one of
-four quarters by its name. A run with `--quarter` leaves out the other three, except in files that have changed.
+four quarters by its name. A run with `--quarter` leaves out the other three, except for tests that have changed.
 """
 
 import random
@@ -17,14 +17,14 @@ from tests.support.plugins.folders import WITHOUT_DATABASE, folder_of
 QUARTERS = (1, 2, 3, 4)
 
 CHANGE = pytest.StashKey[areas.Change]()
-CHANGED_PATHS = pytest.StashKey[frozenset[str]]()
+CHANGE_OF_TESTS = pytest.StashKey[areas.Change]()
 
 
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=("quick", "slow"), help="run only the tests of `make test`, or only the others")
     parser.addoption("--since", metavar="COMMIT", help="run the quick tests, and those of the areas that have changed")
     parser.addoption("--quarter", type=int, choices=QUARTERS, help="of the tests that rotate, run only this quarter")
-    parser.addoption("--changed-since", metavar="COMMIT", help="beside the quarter, run the files that have changed")
+    parser.addoption("--changed-since", metavar="COMMIT", help="beside the quarter, run the tests that have changed")
 
 
 def pytest_configure(config):
@@ -34,8 +34,8 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "area(name): it tests this area, in a file that tests all areas")
     if config.option.since:
         config.stash[CHANGE] = areas.find_change(config.rootpath, config.option.since)
-    commit = config.option.changed_since
-    config.stash[CHANGED_PATHS] = areas.list_changed(config.rootpath, commit) if commit else frozenset()
+    if config.option.changed_since:
+        config.stash[CHANGE_OF_TESTS] = areas.find_change(config.rootpath, config.option.changed_since, "tests")
 
 
 def pytest_ignore_collect(collection_path, config):
@@ -63,17 +63,20 @@ def is_chosen(item, config):
 
 def is_concerned(item, config):
     """Tell whether a test belongs to what has changed since `--since`, by its file or by its mark `area`."""
-    if CHANGE not in config.stash:
-        return True
-    change = config.stash[CHANGE]
-    marked_areas = {mark.args[0] for mark in item.iter_markers("area")}
-    return bool(marked_areas & change.areas) or change.needs(file_of(item))
+    change = config.stash.get(CHANGE, None)
+    return change is None or has_changed_area(item, change) or change.needs(file_of(item))
 
 
 def has_its_turn(item, config):
-    if config.option.quarter is None or file_of(item) in config.stash[CHANGED_PATHS]:
+    """A test has changed if its file has, or the helpers of its mark `area`, among which are its cases."""
+    if config.option.quarter is None or quarter_of(item) in (None, config.option.quarter):
         return True
-    return quarter_of(item) in (None, config.option.quarter)
+    change = config.stash.get(CHANGE_OF_TESTS, None)
+    return change is not None and (file_of(item) in change.paths or has_changed_area(item, change))
+
+
+def has_changed_area(item, change):
+    return any(mark.args[0] in change.areas for mark in item.iter_markers("area"))
 
 
 def quarter_of(item):

@@ -8,7 +8,7 @@ from tests.support.faults.half_states import HALF_STATES
 
 
 def test_each_operation_that_may_write_has_a_case_or_a_reason():
-    """The case must have the operation's own name, because `.ci/run` plays only a sample of the further ones."""
+    """The case must have the operation's own name, because `test_every_write.py` plays no further ones."""
     covered = {case for case in CASES if "-" not in case}
     assert sorted([*covered, *STORES_NOTHING]) == sorted(OPERATIONS), "see tests/support/faults/cases.py"
 
