@@ -83,13 +83,14 @@ def open_the_till(page, finger):
     finger.tap("Sale")
 
 
-def sell_by_weight_with_a_discount(page, finger, cheese):
+def sell_by_weight_with_a_discount(page, finger, cheese, screen):
     finger.tap(cheese["name"])
     finger.key_in(".25")
     check(page, "weight")
     finger.tap("Add")
     total_is(page, "$9.20")
-    finger.tap("Basket")
+    if screen == PHONE:
+        finger.tap("Basket")
     finger.tap("Discount")
     check(page, "discount")
     finger.reach("0", ".key")
@@ -138,9 +139,10 @@ def close_the_till(page, finger):
     page.see("Difference No difference")
 
 
-def test_a_whole_day_on_a_phone_needs_no_key(page, finger, shop):
+@pytest.mark.parametrize("screen", [TABLET, PHONE], ids=["tablet", "phone"])
+def test_a_whole_day_needs_no_key(page, finger, shop, screen):
     tea, cheese, read_shift = shop
-    show(page, "/counter", PHONE, dark=True)
+    show(page, "/counter", screen, dark=screen == PHONE)
     open_the_till(page, finger)
     before = finger.taps
     for name in (tea["name"], "Pay", "Card"):
@@ -148,7 +150,7 @@ def test_a_whole_day_on_a_phone_needs_no_key(page, finger, shop):
     page.see(SOLD)
     assert finger.taps - before <= 3
     finger.tap("Next sale")
-    sell_by_weight_with_a_discount(page, finger, cheese)
+    sell_by_weight_with_a_discount(page, finger, cheese, screen)
     take_some_back(page, finger, cheese)
     close_the_till(page, finger)
     shift = read_shift()

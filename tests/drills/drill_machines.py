@@ -101,15 +101,6 @@ def test_tills_sell_on_when_the_machine_with_the_address_fails(shop, number, fai
     sales.check(shop.client)
 
 
-def has_backup(host):
-    return any(host.folder.glob("backups/store*.backup"))
-
-
-def test_each_machine_makes_its_own_backup(shop):
-    wait_s = START_S + 2 * CHECK_EVERY_S  # the machines take turns, so the last one may be refused twice
-    assert eventually(lambda: all(map(has_backup, shop.hosts)), wait_s)
-
-
 def test_an_empty_machine_replaces_a_dead_one(shop):
     dead, survivor, other = shop.hosts
     with shop.selling("replacement", pause_s=2) as sales:
@@ -166,7 +157,8 @@ def test_clients_keep_their_address_certificate_key_and_orders_when_one_machine_
     shop.on_each(lambda host: host.compose(UP))
     shop.wait_until_whole()
 
-    assert eventually(lambda: any(map(has_backup, shop.hosts)), START_S)
+    wait_s = START_S + 2 * CHECK_EVERY_S  # the machines take turns, so the last one may be refused twice
+    assert eventually(lambda: all(any(host.folder.glob("backups/store*.backup")) for host in shop.hosts), wait_s)
     old.power_off()
     with shop.selling("without the old machine"):
         before.check(shop.client)

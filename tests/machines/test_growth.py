@@ -44,13 +44,16 @@ def test_a_selling_shop_grows_to_three_machines_and_sells_without_the_first(tmp_
         # At its end, this block holds every response against what the two remaining machines have stored.
         with shop.selling():
             shop.await_sales()
-            shop.join(second, shop.invite(first))
-            shop.wait(lambda: shop.summarize(first) == (2, 2, 0), "the second machine waits")
+            code = shop.invite(first)
+            shop.await_sales()
             # Only a measurement has an idle host. On a busy one, a request can fail during the growth.
-            with shop.without_failure() if ORDERS else nullcontext(), timed("the growth"):
-                shop.join(third, shop.invite(second))
-                sales_before_the_copying = len(shop.sold)
-                shop.await_protection(first, second, third)
+            with shop.without_failure() if ORDERS else nullcontext():
+                shop.join(second, code)
+                shop.wait(lambda: shop.summarize(first) == (2, 2, 0), "the second machine waits")
+                with timed("the growth"):
+                    shop.join(third, shop.invite(second))
+                    sales_before_the_copying = len(shop.sold)
+                    shop.await_protection(first, second, third)
             assert len(shop.sold) > sales_before_the_copying
 
             shop.target = second

@@ -144,8 +144,7 @@ def planted_keyspace(database: Database, settings: Settings, cassandra: Place) -
     with spare_keyspace(database, settings, cassandra) as spare:
         with used(spare):
             database.prepare()
-        yield (plants := Plants(database, spare))
-        plants.run("TRUNCATE @words")  # its deletion would hide the next minutes' writes
+        yield Plants(database, spare)
 
 
 @pytest.fixture

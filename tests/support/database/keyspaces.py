@@ -65,6 +65,7 @@ def spare_keyspace(database: Database, settings: Settings, cassandra: Place) -> 
             sync_new_keyspace(database, spare)
             _synced_spares.add(name)
         clear(database)
+        forget_deletions(database)
         _finish_upgrades()
     yield spare
     is_removed_with_node = cassandra.temporary or name.startswith(kept_node.PREFIX)
