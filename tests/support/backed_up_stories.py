@@ -13,8 +13,12 @@ from tests.support.effects.till_records import restored_till
 from tests.support.faults.cases import CASES, OPERATIONS, Special
 from tests.support.increments import SECRET, Chain
 from tests.support.shop.locations import NORTH
+from tests.support.shop.tills import TillClient
+from tests.support.sums import assert_reports_agree
 
 COMPARED_AFTER_RESTORE = (*backups.SOURCES, "consignments", "batches", "invoices", "suppliers")
+
+ALL_DAYS = "from=2000-01-01&to=2099-12-31"
 
 AFTER_A_RESTORE = (
     "delete_webhook",
@@ -102,6 +106,7 @@ def tell_cases(app, chain, names):
     save_increment(chain)
     for shop, name, call in waiting:
         _send(shop, name, call)
+    assert_reports_agree(TillClient(app), ALL_DAYS)
 
 
 def save_increment(chain):

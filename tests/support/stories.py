@@ -18,6 +18,7 @@ from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from tests.support.shop import shops
 from tests.support.shop.purchasing import item, new_goods, purchase, transfer
 from tests.support.shop.stock_api import Stockroom
+from tests.support.sums import assert_reports_agree
 
 LOCATIONS = ("main", "north", "south")
 CENT = Decimal("0.01")
@@ -133,5 +134,6 @@ def compare(app, story, seed=0, periods=None):
         after = sum_journal(shop, periods)
         told.append(shop.read_books(periods) | {name: after[name] - before[name] for name in {*before, *after}})
         before = after
+    assert_reports_agree(shop, periods[-1])
     both = {name: tuple(books.get(name, 0) for books in told) for name in {*told[0], *told[1]}}
     return {name: pair for name, pair in sorted(both.items()) if abs(pair[0] - pair[1]) > shop.roundings * CENT}
