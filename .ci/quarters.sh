@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Chooses the quarter of the tests with the mark `rotates`, and the seed and the hour that go with it.
+# Chooses the quarter of the slow tests, and the seed and the hour that go with it.
 
 readonly start_times=(12:00 00:01 23:45 05:30) # of the tests without a database, in UTC
 readonly recent_hours=4

@@ -16,8 +16,6 @@ from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.rotates
-
 
 def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site, request):
     tea, here, gone = site.product(price="10.00"), unique_word(), unique_word()

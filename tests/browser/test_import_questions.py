@@ -6,8 +6,6 @@ from tests.support.browser.import_pages import CONFIRM, find, give, on_hand, sen
 from tests.support.browser.sites import unique_word
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice, with_scan
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def cola(site):

@@ -20,8 +20,6 @@ from tests.support.shop.staff import OTHER_PIN, PIN, Team, new_browser, reopen
 from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def reopened(page, site):

@@ -1,10 +1,6 @@
 """The forms for new products ask whether their units were just bought, in a real browser."""
 
-import pytest
-
 from tests.support.browser.sites import unique_word
-
-pytestmark = pytest.mark.rotates
 
 
 def books_of(site, sku):

@@ -2,16 +2,12 @@
 
 from uuid import UUID
 
-import pytest
-
 from store_manager.services.catalogue import products
 from tests.support.browser.import_pages import on_hand, preview
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import open_counter, pay, scan
 from tests.support.shop.promotions import remove_promotions
 from tests.support.shop.tills import configured_shop
-
-pytestmark = pytest.mark.rotates
 
 
 def test_a_till_that_was_offline_while_a_sku_changed_books_its_sale(page, site):

@@ -17,8 +17,6 @@ from tests.support.plugins.times import zone_at_noon
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.tills import configured_shop
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def tills(site):

@@ -1,11 +1,7 @@
 """A supplier's files in a real browser: the page asks what a price means, and leads with what surprises."""
 
-import pytest
-
 from tests.support.browser.import_pages import CONFIRM, find, give, on_hand, preview, send
 from tests.support.browser.sites import unique_word
-
-pytestmark = pytest.mark.rotates
 
 
 def test_a_supplier_s_list_is_asked_about_and_changes_only_costs(page, site, tmp_path):

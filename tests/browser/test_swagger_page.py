@@ -1,10 +1,6 @@
 """The Swagger page shows groups, although the document keeps its tags. It has a search, and short lists of errors."""
 
-import pytest
-
 from tests.support.waiting import until
-
-pytestmark = pytest.mark.rotates
 
 CORRECT_PAYMENT = "PATCH /users/{user_id}/account/payments/{payment_id}"
 

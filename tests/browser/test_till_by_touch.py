@@ -19,8 +19,6 @@ from tests.support.browser.touch import Finger
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 
-pytestmark = pytest.mark.rotates
-
 SOLD = "Sale complete"
 SAVED = [{"name": "Staff", "percent": Decimal(10)}, {"name": "Voucher", "amount": Decimal("5.00")}]
 TABLET, PHONE = (1024, 768), (390, 844)

@@ -34,7 +34,6 @@ if TYPE_CHECKING:
 
     from selenium.webdriver import Chrome
 
-pytestmark = pytest.mark.rotates
 
 COMPOSE_FILES = Path(__file__).parents[2] / "compose"
 SHOP = "https://127.0.0.1"

@@ -18,8 +18,6 @@ from tests.support.hosting.cluster_commands import ROOT
 from tests.support.hosting.nodes import talk_to
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.rotates
-
 
 def cluster_in(home):
     return LocalCluster(home, 1, network="127.0.93", owned=True, jar_directory=ROOT / ".lab" / "jars")
@@ -81,7 +79,6 @@ def test_a_damaged_file_is_named_until_it_is_put_back(node, part):
         Inventory(node).check_before_start()
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize("folders", [["data/shop/orders-*"], ["data"], ["commitlog"], ["data", "commitlog"]])
 def test_a_lost_folder_is_noticed(node, folders):
     for pattern in folders:
@@ -120,7 +117,6 @@ def test_a_large_file_is_read_after_the_start_and_a_large_index_for_a_backup(nod
                 refusing()
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize("damage", damages.DAMAGES)
 def test_without_an_inventory_the_checksums_of_cassandra_still_count(node, damage):
     damage(node / "inventory", Random(1))

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
     from store_manager.hosting.node.nodes import Node
 
-pytestmark = [needs("openssl"), pytest.mark.rotates]
+pytestmark = needs("openssl")
 
 ROOT = Path(__file__).parent.parent.parent
 HOST = "127.0.0.1"

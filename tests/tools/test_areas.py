@@ -30,7 +30,7 @@ FILES = {
     "tests/integration/stock/test_stock.py": "def test_stock(): pass",
     "tests/integration/mail/test_mail.py": "def test_mail(): pass",
     "tests/integration/test_operations.py": (
-        "import pytest\n@pytest.mark.rotates\n@pytest.mark.area('mail')\ndef test_operation_of_mail(): pass"
+        "import pytest\n@pytest.mark.area('mail')\ndef test_operation_of_mail(): pass"
     ),
 }
 

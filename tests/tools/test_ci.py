@@ -10,6 +10,7 @@ from itertools import chain
 import pytest
 
 from tests.support.hosting.cluster_commands import ROOT
+from tests.support.plugins import tiers
 from tests.support.plugins.skips import needs_linux
 from tests.support.toy_projects import commit, write_files
 
@@ -94,10 +95,8 @@ def test_an_archive_runs_all_quarters(run_ci, tmp_path):
     assert "Quarter: all" in run_ci("sound", GIT_CEILING_DIRECTORIES=str(tmp_path.parent)).stdout
 
 
-def test_nodes_fail_replicas_heal_and_a_shop_grows_in_every_quarter():
-    files = [*ROOT.glob("tests/cluster/*.py"), *ROOT.glob("tests/machines/*.py")]
-    assert {"test_dead_nodes.py", "test_healing.py", "test_growth.py"} <= {file.name for file in files}
-    assert [file.name for file in files if "mark.rotates" in file.read_text()] == []
+def test_each_path_that_always_runs_has_tests():
+    assert [path for path in tiers.IN_EVERY_QUARTER if not any(ROOT.glob(f"{path}*"))] == []
 
 
 def test_the_changes_are_those_of_the_last_four_hours_or_since_a_named_commit(run_ci, tmp_path):

@@ -67,20 +67,22 @@ def test_it(container): print("\\nDREW", container)
     assert first != second
 
 
-def test_the_four_quarters_together_are_everything_with_any_seed(tmp_path):
+def test_the_four_quarters_together_are_everything_and_each_has_the_founding_qualities(tmp_path):
     forty_tests = '@pytest.mark.parametrize("number", range(40))\ndef test_{}(number): pass\n'
     files = {
-        "always": "def test_always(): pass",
-        "cases": f"@pytest.mark.rotates\n{forty_tests.format('case')}",
-        "whole": f"pytestmark = pytest.mark.rotates\n{forty_tests.format('whole')}",
+        "cluster/test_dead_nodes": "def test_nodes_fail(): pass",
+        "cluster/test_healing": "def test_replicas_heal(): pass",
+        "machines/test_growth": "def test_a_shop_grows(): pass",
+        "browser/test_till": "@pytest.mark.quick\ndef test_quick(): pass",
+        "integration/test_cases": f"@pytest.mark.area('mail')\n{forty_tests.format('case')}",
+        "integration/test_whole": forty_tests.format("whole"),
     }
-    toy_projects.write_files(
-        tmp_path, {f"tests/integration/test_{name}.py": f"import pytest\n{source}" for name, source in files.items()}
-    )
+    toy_projects.write_files(tmp_path, {f"tests/{name}.py": f"import pytest\n{text}" for name, text in files.items()})
     everything = toy_projects.run_pytest(tmp_path).passed
     runs = [toy_projects.run_pytest(tmp_path, f"--quarter={n}", f"--seed={n}").passed for n in (1, 2, 3, 4)]
 
-    assert Counter(chain(*runs)) == Counter(everything) + Counter(always=3)
+    repeated = Counter(nodes_fail=3, replicas_heal=3, a_shop_grows=3, quick=3)
+    assert Counter(chain(*runs)) == Counter(everything) + repeated
     assert all(0 < sum(name.startswith("case") for name in run) < 20 for run in runs)
     assert sorted(sum(name.startswith("whole") for name in run) for run in runs) == [0, 0, 0, 40]
 

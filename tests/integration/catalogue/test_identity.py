@@ -20,7 +20,7 @@ from tests.support.shop import shops
 from tests.support.shop.catalogues import available, batch, code, create, found, ids, item, retired, url
 from tests.support.shop.sale_items import CARD, pick
 
-pytestmark = [pytest.mark.usefixtures("database"), pytest.mark.rotates]
+pytestmark = pytest.mark.usefixtures("database")
 
 MIGRATION = Path(__file__).parents[3] / "migrations" / "0014_find_products_by_more_values.py"
 

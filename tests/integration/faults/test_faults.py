@@ -8,8 +8,6 @@ from tests.support.faults.servers import repeatable_server
 from tests.support.faults.sweeps import assert_no_breach, sweep
 from tests.support.faults.wires import Fault
 
-ALWAYS_PLAYED = ("make_sale", "place_order", "pay_order", "cancel_order", "return_items")
-
 
 @pytest.fixture(scope="module")
 def server(settings, database):
@@ -18,11 +16,8 @@ def server(settings, database):
 
 
 def with_marks(case):
-    """Each run of CI plays the cases of `ALWAYS_PLAYED`, and a quarter of the others."""
     operation = case.partition("-")[0]
     marks = [pytest.mark.area(AREAS[operation]), pytest.mark.area("fault_sweep")]
-    if case not in ALWAYS_PLAYED:
-        marks.append(pytest.mark.rotates)
     if case == "make_sale":
         marks.append(pytest.mark.quick)
     return pytest.param(case, marks=marks)

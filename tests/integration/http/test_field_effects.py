@@ -82,7 +82,6 @@ def with_area(operation):
 
 
 class TestOnOneServer:
-    @pytest.mark.rotates
     @pytest.mark.area("test_tools")
     @pytest.mark.parametrize("operation", [with_area(name) for name in sorted({*OPERATIONS, *CASES} - {TRACE})])
     def test_every_field_has_an_effect(self, server, operation):

@@ -21,8 +21,6 @@ from store_manager.services.system import alarms
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop import shops
 
-pytestmark = pytest.mark.rotates
-
 KEPT = "backup-newest", "backup-audited", "backup-sound", "backups-kept"
 
 

@@ -31,8 +31,6 @@ from tests.support.shop.ledgers import balance
 from tests.support.shop.sale_items import as_clerk, new_item
 from tests.support.shop.tills import TillClient, configured_shop
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def counter(database):  # noqa: ARG001

@@ -57,7 +57,6 @@ def test_the_store_as_it_is_keeps_every_rule_where_each_bug_would_break_one(app:
     }
 
 
-@pytest.mark.rotates
 @pytest.mark.breaks_sums
 @pytest.mark.parametrize(("plant", "rule"), BUGS)
 def test_a_planted_bug_is_found(plant: Plant, rule: Rule, app: Flask, tmp_path: Path) -> None:
@@ -92,7 +91,6 @@ def test_the_store_as_it_is_keeps_every_rule_for_money(app, tmp_path):
     assert {rule for _, rule in money.BUGS} == set(MoneyRule)
 
 
-@pytest.mark.rotates
 @pytest.mark.breaks_sums
 @pytest.mark.parametrize(("plant", "rule"), money.BUGS)
 def test_a_planted_money_bug_is_found(plant, rule, app, tmp_path):

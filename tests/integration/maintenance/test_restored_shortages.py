@@ -13,8 +13,6 @@ from tests.support.shop.purchasing import item, new_goods
 from tests.support.shop.tills import TillClient, pick
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.rotates
-
 CARD, ANYWAY = {"method": "CARD"}, {"allow_short": True}
 
 

@@ -22,8 +22,6 @@ from tests.support.servers.mail_servers import with_settings
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop import shops
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def shop(app, database, settings, tmp_path, monkeypatch, travel):

@@ -17,8 +17,6 @@ from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.owners import sign_in
 from tests.support.stateful import books
 
-pytestmark = pytest.mark.rotates
-
 FEEDING_THE_BOOKS = ("orders", "stocks", "stock_books")
 
 
@@ -40,7 +38,6 @@ def test_the_books_close_after_every_action(new_keeper, seed):
     assert audit(keeper) == []
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize(("plant", "action", "words", "code"), BUGS)
 def test_a_planted_leak_is_found(new_keeper, monkeypatch, plant, action, words, code):
     keeper = new_keeper()

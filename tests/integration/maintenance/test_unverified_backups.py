@@ -161,7 +161,7 @@ def test_a_machine_s_alarm_ends_when_another_machine_has_made_the_backup(shop):
     assert (shop.check(watcher=shop.settings), alarms.list_open(shop.settings)) == (None, [])
 
 
-@pytest.mark.parametrize("is_empty", [False, pytest.param(True, marks=pytest.mark.rotates)])
+@pytest.mark.parametrize("is_empty", [False, True])
 def test_a_process_that_dies_twice_before_any_step_stops_no_backup_and_delays_none(shop, monkeypatch, is_empty):
     if is_empty:
         monkeypatch.setattr(saving.StoreCopy, "run", lambda _: None)

@@ -115,7 +115,6 @@ def shop_for(seed, tills):
     return configured_shop(tills=[{"till": till} for till in tills], prices_include_tax=seed % 3 == 0)
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_sale_gives_the_same_books_online_and_offline(api, seed):
     tills = uuid4().hex, uuid4().hex
@@ -131,7 +130,6 @@ def test_a_sale_gives_the_same_books_online_and_offline(api, seed):
         assert abs(sum(entry.collected for entry in offline.entries())) < CASH_STEP
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize("seed", SEEDS)
 def test_the_refunds_of_an_offline_sale_end_at_what_the_till_took(api, seed):
     till = uuid4().hex

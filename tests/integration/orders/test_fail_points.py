@@ -43,8 +43,6 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def shop(settings: Settings, database: Database) -> Shop:

@@ -1,11 +1,7 @@
 """Orders stay right under random wishes, crashes and a restore. The drill `stateful_orders` plays more seeds."""
 
-import pytest
-
 from tests.support.stateful import order_stories
 from tests.support.stateful.order_table import TABLE
-
-pytestmark = pytest.mark.rotates
 
 
 def test_the_shop_keeps_what_its_customers_owe_through_crashes_and_a_restore(app, database, settings, tmp_path):

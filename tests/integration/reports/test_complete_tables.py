@@ -20,8 +20,6 @@ from tests.support.effects.shop import Shop
 from tests.support.shop.owners import sign_in
 from tests.support.spreadsheets import CSV, rows_of
 
-pytestmark = pytest.mark.rotates
-
 PAGED = {name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]}
 LISTS = sorted(PAGED - {"read_catalogue"})  # a till's copy of the catalogue is JSON only
 
@@ -32,7 +30,6 @@ def shop(app):
         yield shop
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize("operation", LISTS)
 def test_every_table_that_is_cut_links_to_its_next_row(shop, monkeypatch, operation):
     shops = (shop.enter_context(Shop(shop.client)) for _ in CASES[operation])  # two cases may use the same names

@@ -17,8 +17,6 @@ from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import transfer
 from tests.support.stories import Shop
 
-pytestmark = pytest.mark.rotates
-
 URL = "/stocks/reports/roll-forward"
 SHOWN = ("initial_stock", "surpluses", "sold_ahead", "losses", "revaluations")
 

@@ -19,7 +19,7 @@ from tests.support.shop.new_shop import NewShop
 from tests.support.shop.stock_api import Stockroom
 from tests.support.upgrades import unfinished_upgrade
 
-pytestmark = [pytest.mark.one_location, pytest.mark.rotates]
+pytestmark = pytest.mark.one_location
 
 
 @pytest.fixture

@@ -13,8 +13,6 @@ from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.sale_items import pick
 from tests.support.stories import SEEDS, Shop, compare
 
-pytestmark = pytest.mark.rotates
-
 DECEMBER, JANUARY = "from=2019-12-01&to=2019-12-31", "from=2020-01-01&to=2020-01-31"
 EVENT_AT = "2019-12-31T15:00:00Z"
 

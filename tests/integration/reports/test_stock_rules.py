@@ -20,7 +20,7 @@ from tests.support.shop.new_shop import NewShop
 from tests.support.shop.stock_api import Stockroom
 from tests.support.upgrades import unfinished_upgrade
 
-pytestmark = [pytest.mark.one_location, pytest.mark.rotates]
+pytestmark = pytest.mark.one_location
 
 DOCS = Path(__file__).parents[3] / "docs"
 MONTHS = {"December": "12", "January": "01"}

@@ -23,8 +23,6 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture
 def own(settings: Settings) -> Settings:

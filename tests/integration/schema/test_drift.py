@@ -41,7 +41,6 @@ if TYPE_CHECKING:
     from store_manager.schema.steps import Plan, Step
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.rotates
 
 DRIFTED = tuple(drift.model for drift in DRIFTS if drift.model)
 BLOCKED = {

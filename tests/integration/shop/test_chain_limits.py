@@ -11,7 +11,7 @@ from tests.support.shop.locations import NORTH, SOUTH, add_till, limit_caller
 from tests.support.shop.sale_items import new_item, pick
 from tests.support.shop.stock_api import Stockroom
 
-pytestmark = [pytest.mark.usefixtures("chain"), pytest.mark.rotates]
+pytestmark = pytest.mark.usefixtures("chain")
 
 
 @pytest.fixture

@@ -26,7 +26,7 @@ from tests.support.shop.purchasing import held, item, purchase
 from tests.support.shop.sale_items import new_item
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice, pdf_with
 
-pytestmark = [pytest.mark.usefixtures("database"), pytest.mark.rotates]
+pytestmark = pytest.mark.usefixtures("database")
 
 
 @pytest.fixture

@@ -91,7 +91,6 @@ def pack(shop, is_packed):
     shop.trade(2)
 
 
-@pytest.mark.rotates
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("story", [arrival_that_never_came, wrong_cost, late_freight, count_too_high])
 def test_other_trade_between_a_fact_and_its_correction_changes_nothing(app, story, seed):

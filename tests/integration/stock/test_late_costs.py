@@ -24,8 +24,6 @@ from tests.support.shop.sale_items import pick
 from tests.support.stories import Shop
 from tests.support.upgrades import unfinished_upgrade
 
-pytestmark = pytest.mark.rotates
-
 NO_GRACE = timedelta(seconds=-1)
 
 

@@ -11,8 +11,6 @@ from tests.support.shop.locations import chain_of_shops
 from tests.support.stateful.books import note_moment
 from tests.support.stories import SEEDS, Shop, compare
 
-pytestmark = pytest.mark.rotates
-
 
 @pytest.fixture(scope="module", autouse=True)
 def _chain(database):  # noqa: ARG001

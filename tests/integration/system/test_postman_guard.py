@@ -7,7 +7,7 @@ from store_manager.app import create_app
 from tests.support.database import keyspaces
 from tests.support.postman import needs_newman, run_newman, serving
 
-pytestmark = [needs_newman, pytest.mark.one_location, pytest.mark.rotates]
+pytestmark = [needs_newman, pytest.mark.one_location]
 
 
 class Store:

@@ -3,8 +3,8 @@
 A test without a database is quick, unless it has the mark `slow`. Any other test is slow, unless it has the mark
 `quick`. The mark of a test counts before that of its file.
 
-All tests don't fit the budget of `.ci/run`. So costly slow tests have the mark `rotates`, which puts each into one of
-four quarters by its name. A run with `--quarter` leaves out the other three, except for tests that have changed.
+All tests don't fit the budget of `.ci/run`. So the name of a slow test's file puts it into one of four quarters.
+A run with `--quarter` leaves out the other three, except for tests that have changed.
 """
 
 import random
@@ -16,6 +16,14 @@ from tests.support.plugins.folders import WITHOUT_DATABASE, folder_of
 
 QUARTERS = (1, 2, 3, 4)
 
+IN_EVERY_QUARTER = (
+    *("tests/cluster/", "tests/machines/"),  # nodes fail, replicas heal, and a shop grows
+    *("tests/integration/orders/", "tests/integration/money/"),  # no sale is lost, and nothing is sold twice
+    *("tests/container/test_images", "tests/integration/http/test_store.py"),  # the job testcontainers
+    *("tests/unit/", "tests/tools/"),  # they are cheap
+)
+"""The beginnings of the paths of the slow tests that always run."""
+
 CHANGE = pytest.StashKey[areas.Change]()
 CHANGE_OF_TESTS = pytest.StashKey[areas.Change]()
 
@@ -23,14 +31,13 @@ CHANGE_OF_TESTS = pytest.StashKey[areas.Change]()
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=("quick", "slow"), help="run only the tests of `make test`, or only the others")
     parser.addoption("--since", metavar="COMMIT", help="run the quick tests, and those of the areas that have changed")
-    parser.addoption("--quarter", type=int, choices=QUARTERS, help="of the tests that rotate, run only this quarter")
+    parser.addoption("--quarter", type=int, choices=QUARTERS, help="run only this quarter of the slow tests")
     parser.addoption("--changed-since", metavar="COMMIT", help="beside the quarter, run the tests that have changed")
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: `make test` leaves it out, because it takes over a second")
     config.addinivalue_line("markers", "quick: `make test` runs it on Cassandra, because it shows the usual case")
-    config.addinivalue_line("markers", "rotates: it is costly, so `.ci/run` runs it in one of four quarters")
     config.addinivalue_line("markers", "area(name): it tests this area, in a file that tests all areas")
     if config.option.since:
         config.stash[CHANGE] = areas.find_change(config.rootpath, config.option.since)
@@ -69,7 +76,7 @@ def is_concerned(item, config):
 
 def has_its_turn(item, config):
     """A test has changed if its file has, or the helpers of its mark `area`, among which are its cases."""
-    if config.option.quarter is None or quarter_of(item) in (None, config.option.quarter):
+    if config.option.quarter in (None, quarter_of(item)) or item.nodeid.startswith(IN_EVERY_QUARTER):
         return True
     change = config.stash.get(CHANGE_OF_TESTS, None)
     return change is not None and (file_of(item) in change.paths or has_changed_area(item, change))
@@ -80,9 +87,9 @@ def has_changed_area(item, change):
 
 
 def quarter_of(item):
-    """Return None for a test that always runs. The tests of a marked file share their quarter, for their fixtures."""
-    marked = next((node for node, _ in item.iter_markers_with_node("rotates")), None)
-    return marked and random.Random(marked.nodeid).choice(QUARTERS)
+    """A file's tests share a quarter, as they share fixtures. A file that tests all areas is too long for one."""
+    name = item.nodeid if item.get_closest_marker("area") else file_of(item)
+    return random.Random(name).choice(QUARTERS)
 
 
 def file_of(item):
