@@ -35,7 +35,7 @@ class Scene:
         skip_earlier_events()
         self.cursor = self.web.get("/events")["next"]
         # Lower costs could be read in the seconds of a time, as 7.77 in 16:30:07.774.
-        purchasing = {"cost": "77.77", "purchase_cost": "76.6543", "supplier": "Quillfeather", "supplier_sku": "QF-1007"}
+        purchasing = {"cost": "77.77", "purchase_cost": "7.6543", "supplier": "Quillfeather", "supplier_sku": "QF-1007"}
         self.product_id = owner.post("/products", {"sku": "LAMP", "name": "Lamp", "price": "10.37"} | purchasing)[
             "product_id"
         ]
