@@ -160,6 +160,11 @@ def test_each_test_is_in_exactly_one_tier(tmp_path, folder, file_mark, quick):
     assert (passed("quick"), passed("slow")) == (quick, {"plain", "slow", "quick"} - quick)
 
 
+def test_a_test_whose_quick_mark_has_another_name_runs_with_the_slow_tests(tmp_path):
+    source = "usual = getattr(pytest.mark, 'quick')\n@usual\ndef test_it(): pass"
+    assert run_pytest(tmp_path, source, "--tier=slow", folder="integration").passed == ["it"]
+
+
 def test_the_last_lines_say_what_was_skipped_what_it_cost_and_which_cassandra_the_workers_chose(tmp_path):
     source = """
 from tests.support.plugins.costs import CASSANDRA

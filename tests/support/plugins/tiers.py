@@ -8,6 +8,7 @@ A run with `--quarter` leaves out the other three, except for tests that have ch
 """
 
 import random
+from functools import cache
 
 import pytest
 
@@ -49,9 +50,14 @@ def pytest_ignore_collect(collection_path, config):
     """Spare the quick tier the import of files that can't have a test for it."""
     if config.option.tier == "quick" and collection_path.match("test_*.py"):
         folder = collection_path.relative_to(config.rootpath / "tests").parts[0]
-        if folder not in WITHOUT_DATABASE and "mark.quick" not in collection_path.read_text(encoding="utf-8"):
+        if not can_have_quick_tests(collection_path, folder):
             return True
     return None
+
+
+@cache
+def can_have_quick_tests(file, folder):
+    return folder in WITHOUT_DATABASE or "mark.quick" in file.read_text(encoding="utf-8")
 
 
 @pytest.hookimpl(trylast=True)  # after `-k` and `-m`
@@ -104,5 +110,7 @@ def pytest_terminal_summary(terminalreporter, config):
 
 
 def tier_of(item):
+    if not can_have_quick_tests(item.path, folder_of(item)):  # else a mark from a helper would leave it in no tier
+        return "slow"
     marked = next((mark.name for mark in item.iter_markers() if mark.name in ("quick", "slow")), None)
     return marked or ("quick" if folder_of(item) in WITHOUT_DATABASE else "slow")

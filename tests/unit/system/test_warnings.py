@@ -17,7 +17,8 @@ OF_STOCK_VALUE = {
 def test_each_warning_has_a_producer():
     producers = warnings.list_producers((*warnings.WITHOUT_DATABASE, *warnings.ON_CASSANDRA))
     lacking = {one.place: one.template for one in census.list_all() if not any(map(one.is_asserted_by, producers))}
-    assert {place: text for place, text in lacking.items() if place not in OF_STOCK_VALUE} == {}
+    unexcused = {place: text for place, text in lacking.items() if place not in OF_STOCK_VALUE}
+    assert unexcused == {}, "add their producers: see tests/support/warnings/__init__.py"
     assert lacking.keys() == OF_STOCK_VALUE
 
 
