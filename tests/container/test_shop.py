@@ -108,7 +108,7 @@ def call(page: Chrome, method: str, path: str, body: Any = None) -> tuple[int, A
     return status, answer
 
 
-def test_a_shop_opens_by_https_and_a_clerk_sells_by_phone_but_cancels_nothing(compose: Callable[..., str]) -> None:
+def test_a_shop_opens_by_https_and_a_clerk_sells_by_phone_but_refunds_nothing(compose: Callable[..., str]) -> None:
     compose("up", "--detach", "--no-build", "cassandra", "proxy")
     node = compose("ps", "--quiet", "cassandra").strip()
     with closing(docker.from_env()) as engine:
@@ -142,6 +142,7 @@ def test_a_shop_opens_by_https_and_a_clerk_sells_by_phone_but_cancels_nothing(co
             items = [{"product_id": product["product_id"], "quantity": 1}]
             status, order = call(ada, "POST", "/orders", {"items": items})
             assert (status, order["history"][0]["by"]) == (201, "Ada")
+            assert call(ada, "POST", f"/orders/{order['order_id']}/payment", {"method": "CARD"})[0] == 200
             refused = call(ada, "DELETE", f"/orders/{order['order_id']}")
             assert (refused[0], refused[1]["code"]) == (403, "OPERATION_NOT_ALLOWED")
         assert call(marie, "DELETE", f"/orders/{order['order_id']}")[0] == 200
