@@ -9,7 +9,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
 from store_manager.services.shop import currencies
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades, upgrades
 
 _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WHERE book = ? AND name = ?")
 
@@ -80,3 +80,14 @@ def _open_without_database(request, monkeypatch):
         monkeypatch.setattr(upgrades, "read", lambda: True)
         monkeypatch.setattr(currencies, "fix", lambda _: None)
         monkeypatch.setattr(currencies, "read", lambda **_: None)
+
+
+@contextmanager
+def upgraded_at(moment, first=past_upgrades.TO_1_1):
+    """Let the keyspace in use be a store that finished this past upgrade, and all later ones, at this time."""
+    passed = past_upgrades.PAST_UPGRADES[past_upgrades.PAST_UPGRADES.index(first) :]
+    metadata_rows.record_together({upgrade.fact: moment.isoformat() for upgrade in passed})
+    try:
+        yield
+    finally:
+        metadata_rows.record_together({upgrade.fact: "" for upgrade in passed})

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.models.stocks import Action, MovementReason
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -54,5 +54,5 @@ class SoldAhead:
             problem = f"has sold {sold_ahead} units ahead, and yet offers {available}"
         else:
             return None
-        is_older = self._first_at and upgrades.TO_1_4.was_unfinished_at(self._first_at - clocks.USUAL_SKEW)
+        is_older = self._first_at and past_upgrades.TO_1_4.was_unfinished_at(self._first_at - clocks.USUAL_SKEW)
         return None if is_older and 0 <= sold_ahead - self._units <= self._other_found else problem

@@ -48,7 +48,7 @@ from store_manager.services.stock import balances, cost_adjustments, flows
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.replay_windows import reaches_its_sales
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -92,7 +92,7 @@ class _Reports:
 
     @cached_property
     def shortages_recorded_at(self) -> datetime:
-        return upgrades.TO_1_4.find_finish_time()
+        return past_upgrades.TO_1_4.find_finish_time()
 
 
 class MarginSums:
@@ -112,7 +112,7 @@ class MarginSums:
         known, rounding = {key for key, goods in value_goods(order).items() if goods.value is not None}, ZERO
         # Version 1.1.0 gave a return without a receipt another cost than the stock.
         has_no_receipt = order.returns and is_return_without_sale(order)
-        if has_no_receipt and not upgrades.TO_1_2.was_unfinished_at(head.created_at):
+        if has_no_receipt and not past_upgrades.TO_1_2.was_unfinished_at(head.created_at):
             known = {line.row.product_id for line in order.present_lines if line.pricing.tracked}
             rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't
         totals = total_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
@@ -274,7 +274,7 @@ def _find_unnoted_loss(history: History) -> Iterator[str]:
     """Compare `lost_at`, by which the write-offs choose their stocks. Version 1.1.0 did not write it."""
     newest, noted_at = next(filter(flows.may_be_loss, history.newest_first), None), history.stock.lost_at
     is_noted = newest is None or (noted_at is not None and noted_at >= newest.created_at)
-    if newest and not is_noted and not upgrades.TO_1_2.was_unfinished_at(newest.created_at - clocks.USUAL_SKEW):
+    if newest and not is_noted and not past_upgrades.TO_1_2.was_unfinished_at(newest.created_at - clocks.USUAL_SKEW):
         yield f"has not noted its loss in version {newest.sequence}, so the write-offs may lack it"
 
 
@@ -284,7 +284,7 @@ def _find_false_surplus(history: History) -> Iterator[str]:
     for one in reversed(history.newest_first):
         parts = flows.split(one)
         lost = -flows.total(parts, flows.ALL_MISSING).units
-        if lost > 0 and upgrades.TO_1_2.was_unfinished_at(one.created_at):
+        if lost > 0 and past_upgrades.TO_1_2.was_unfinished_at(one.created_at):
             continue
         missing = max(missing + lost, 0)
         if missing and one.reason == Action.COUNT and parts.get(Flow.SURPLUSES, Lot()).units > 0:
@@ -354,11 +354,11 @@ def _may_revalue(
     if Flow.TURNED_UP in own_parts and Flow.SURPLUSES in own_parts:
         return True
     if movement.reason in flows.SETTLING:
-        upgraded_at = upgrades.TO_1_5.find_finish_time()
+        upgraded_at = past_upgrades.TO_1_5.find_finish_time()
         is_replayed = movement.reason == MovementReason.ALREADY_SOLD or movement.created_at > upgraded_at
         if is_replayed and not reaches_its_sales(movement, history.newest_first, elsewhere, upgraded_at):
             return True
-    return upgrades.TO_1_3.was_unfinished_at(movement.created_at - clocks.USUAL_SKEW)
+    return past_upgrades.TO_1_3.was_unfinished_at(movement.created_at - clocks.USUAL_SKEW)
 
 
 def _sum_unarrived(history: History, estimator: Estimator, reports: _Reports) -> Decimal:
@@ -385,7 +385,7 @@ def _must_be_propagated(cause: StockMovement | LedgerMovement) -> bool:
     """Before the upgrade to 1.3.0, only an undo reached sales, and only those of its own stock."""
     if not upgrades.TO_1_3.is_finished():
         return flows.is_undo(cause)
-    return not upgrades.TO_1_3.was_unfinished_at(cause.created_at - clocks.USUAL_SKEW)
+    return not past_upgrades.TO_1_3.was_unfinished_at(cause.created_at - clocks.USUAL_SKEW)
 
 
 def _sum_sales(histories: list[History]) -> dict[UUID | None, Lot]:

@@ -29,7 +29,7 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.services.events import watermark
 from store_manager.services.recovery import intent_kinds
 from store_manager.services.requests import paging
-from store_manager.services.system import restores, upgrades
+from store_manager.services.system import past_upgrades, restores, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -93,7 +93,7 @@ def _position_before(since: datetime, restored_at: datetime | None) -> str:
         raise CursorExpired(f"The feed goes back less than {MAX_AGE.days} days.")
     if (restored_at and since <= restored_at) or since.isoformat() <= clock_reset_rows.find_mark():
         raise CursorExpired("The store was restored from a backup, or its clock went back, after this time.")
-    if upgrades.TO_1_1.was_unfinished_at(since):
+    if past_upgrades.TO_1_1.was_unfinished_at(since):
         raise CursorExpired("The feed began after this time.")
     return min(listing_rows.time_of(since - OVERLAP), find_start())
 

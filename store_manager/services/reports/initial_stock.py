@@ -18,7 +18,7 @@ from store_manager.services.stock import flows, set_up_costs
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.replay_windows import MAX_MOVEMENTS
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from datetime import datetime, tzinfo
@@ -41,7 +41,7 @@ class Dates:
     def __init__(self, timezone: tzinfo) -> None:
         settings = shop.read()
         self.set_up_ends = {code: locations.find_set_up_end(settings, code, timezone) for code in settings.set_up_days}
-        self.upgraded_at = upgrades.TO_1_5.find_finish_time()
+        self.upgraded_at = past_upgrades.TO_1_5.find_finish_time()
         """When the account for goods sold ahead began."""
 
 

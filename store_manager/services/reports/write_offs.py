@@ -27,7 +27,7 @@ from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -63,7 +63,7 @@ class WriteOffs:
     def __init__(self, scope: Scope, days: DayRange) -> None:
         self._bounds, self._location = days.bounds, scope.location
         self._dates = Dates(days.timezone)
-        self._knows_losses = not upgrades.TO_1_2.was_unfinished_at(max(days.bounds[0], EPOCH) - clocks.USUAL_SKEW)
+        self._knows_losses = not past_upgrades.TO_1_2.was_unfinished_at(max(days.bounds[0], EPOCH) - clocks.USUAL_SKEW)
         self._in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
         self.incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
         for one in transit.list_losses(*self._bounds, scope.location):

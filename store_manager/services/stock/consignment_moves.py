@@ -21,7 +21,7 @@ from store_manager.models.stocks import Action, StockPlace
 from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages, undoing
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of, without_undone
 from store_manager.services.stock.operations import Balance, Operation
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -190,7 +190,9 @@ def _propagate_costs(moved: dict[UUID, Moved], location: str) -> dict[UUID, Move
     """
     allowed_s = context.require_time()
     for product_id, one in moved.items():
-        if context.require_time() < allowed_s / 2 and not upgrades.TO_1_3.was_unfinished_at(one.at - clocks.USUAL_SKEW):
+        if context.require_time() < allowed_s / 2 and not past_upgrades.TO_1_3.was_unfinished_at(
+            one.at - clocks.USUAL_SKEW
+        ):
             break
         place = StockPlace(product_id, location)
         cost_adjustments.propagate(place, stock_rows.find_movement(place.stock_id, one.version))

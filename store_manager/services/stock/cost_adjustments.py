@@ -39,7 +39,7 @@ from store_manager.services.stock.group_commit import intend_replay
 from store_manager.services.stock.known_costs import FormerCosts
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Operation, Undo
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades, upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -252,7 +252,7 @@ class _WindowReader:
     def __init__(self, newest_first: dict[StockId, Iterator[StockMovement | LedgerMovement]]) -> None:
         self._unread_copies = {stock_id: tee(movements)[0] for stock_id, movements in newest_first.items()}
         self.is_transfer = cache(consignment_rows.is_transfer)
-        self.upgraded_at = upgrades.TO_1_5.find_finish_time()
+        self.upgraded_at = past_upgrades.TO_1_5.find_finish_time()
 
     def read_all(self, stock: Stock, others: list[Stock], cause: StockMovement | LedgerMovement) -> list[Window]:
         """Return the window of the stock that has the cause, then those of the others, all from the same time on.

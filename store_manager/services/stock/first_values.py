@@ -15,7 +15,7 @@ from store_manager.money import ZERO
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.known_costs import FormerCosts
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -72,5 +72,5 @@ def _list_uncosted_outflows(latest: Sequence[StockMovement | LedgerMovement]) ->
 def _find_beginning(latest: Sequence[StockMovement | LedgerMovement]) -> int | None:
     """Return the version with which units first came without a cost. Those of version 1.4.0 stay as they are."""
     uncosted = [movement for movement in latest if movement.value_delta is None]
-    upgraded_at = upgrades.TO_1_5.find_finish_time()
+    upgraded_at = past_upgrades.TO_1_5.find_finish_time()
     return min((one.sequence for one in uncosted if one.delta > 0 and one.created_at > upgraded_at), default=None)
