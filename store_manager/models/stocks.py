@@ -205,7 +205,7 @@ class Stock(StockPartition):
     lost_at = hidden(columns.DateTime())
     """When goods were last written off, or turned up again. The report of write-offs skips a stock by it.
 
-    Servers of 1.1.0 don't update it.
+    A loss that version 1.1.0 has booked is not in it.
     """
     branch = hidden(columns.Text())
     """The code of the location; null at the main location."""

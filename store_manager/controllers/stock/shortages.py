@@ -7,7 +7,6 @@ from typing import Any
 from store_manager.http.access import require_operation
 from store_manager.http.fields import FlagField
 from store_manager.models.exposure import RARELY_SET
-from store_manager.services.system import upgrades
 
 
 def _flag(description: str) -> dict[str, FlagField]:
@@ -20,9 +19,8 @@ ALLOW_BELOW_RESERVED = _flag("True also removes units that open orders have rese
 
 
 def check_allow_short(given: dict[str, Any]) -> bool:
-    """Tell whether a body or a line has the flag. Raises `OperationNotAllowed` and `UpgradeUnfinished` if so."""
+    """Tell whether a body or a line has the flag. Raises `OperationNotAllowed` if so."""
     if not given.get("allow_short"):
         return False
     require_operation("adjust_stock")
-    upgrades.TO_1_4.require_finished("A shortage of stock")
     return True

@@ -48,7 +48,7 @@ from store_manager.services.stock import balances, cost_adjustments, flows
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.replay_windows import reaches_its_sales
-from store_manager.services.system import past_upgrades, upgrades
+from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -383,8 +383,6 @@ def _list_causes(histories: list[History]) -> list[tuple[StockPlace, StockMoveme
 
 def _must_be_propagated(cause: StockMovement | LedgerMovement) -> bool:
     """Before the upgrade to 1.3.0, only an undo reached sales, and only those of its own stock."""
-    if not upgrades.TO_1_3.is_finished():
-        return flows.is_undo(cause)
     return not past_upgrades.TO_1_3.was_unfinished_at(cause.created_at - clocks.USUAL_SKEW)
 
 

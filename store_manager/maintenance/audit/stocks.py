@@ -38,7 +38,6 @@ from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.orders import crash_recovery
 from store_manager.services.stock import reservations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -258,7 +257,7 @@ def _find_head(row: StockRow | Stock | None) -> _Head | None:
 
 
 def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
-    if min(head.reserved, head.on_hand) < 0 or (head.reserved > head.on_hand and not upgrades.TO_1_4.is_finished()):
+    if min(head.reserved, head.on_hand) < 0:
         text = f"has {head.on_hand} on hand and {head.reserved} reserved"
         yield _finding(Code.STOCK_OUT_OF_BOUNDS, reading.stock_id, text)
     if head.value and (head.value < 0 or not head.on_hand):

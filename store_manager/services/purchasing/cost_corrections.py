@@ -19,7 +19,6 @@ from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.purchasing.steps import Item, Plan
 from store_manager.services.shop import locations
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -43,12 +42,10 @@ def correct_costs(
     """Give goods that have arrived their right unit costs, and an arrival or a bill for freight its right `freight`.
 
     Without a `step`, the costs are those of all arrivals. If nothing differs, the order is returned as it is.
-    Raises `UpgradeUnfinished`, `TooLateToCorrect`, `RequestInvalid`, `ReferenceInvalid`, and as
-    `ConsignmentKind.advance`.
+    Raises `TooLateToCorrect`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan | None:
-        upgrades.TO_1_3.require_finished("The correction of a cost")
         if not unit_costs and freight is None:
             raise field_error("items", "or `freight` is required")
         steps.count_line_units(order, [Item(product_id, 1) for product_id in unit_costs])  # refuses other products

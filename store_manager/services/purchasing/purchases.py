@@ -26,7 +26,6 @@ from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetail
 from store_manager.services.shop import locations
 from store_manager.services.stock import cost_adjustments
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from datetime import date
@@ -162,8 +161,6 @@ def receive(
             if len(lines) > MAX_LINES:
                 raise field_error("items", f"must leave the order with at most {MAX_LINES} products")
         units = steps.count_units(items, lines)
-        if any(item.free or item.damaged for item in items) or len(lines) > len(order.lines):
-            upgrades.TO_1_2.require_finished("An arrival of free, damaged or unordered goods")
         if not allow_more:
             message = "More units would arrive than were ordered. To accept them, send `allow_more`."
             limits = {one: line.lacking for one, line in order.lines.items()}
@@ -236,10 +233,8 @@ def return_items(
         location, leaving = _plan_leaving(
             order, items, "More units would go back than have arrived.", {} if values else None
         )
-        if replace:
-            upgrades.TO_1_2.require_finished("A replacement")
-            if order.was_closed_by_hand:
-                PURCHASE_ORDERS.require_status(order, "replaced", ConsignmentStatus.SENT)
+        if replace and order.was_closed_by_hand:
+            PURCHASE_ORDERS.require_status(order, "replaced", ConsignmentStatus.SENT)
         worth = values or {one.product_id: _cost_of(order.lines[one.product_id], one.requested) for one in leaving}
         leaving = [_within_kept(order, one, worth[one.product_id]) for one in leaving]
         if values:
@@ -285,11 +280,10 @@ def correct(
 ) -> Consignment:
     """Reverse the arrival of units that were booked but never came, the latest first. They are expected again.
 
-    Units that a later count has written off do not leave twice. Raises `UpgradeUnfinished`, and as `return_items`.
+    Units that a later count has written off do not leave twice. Raises as `return_items`.
     """
 
     def plan(order: Consignment) -> Plan:
-        upgrades.TO_1_2.require_finished("The correction of an arrival")
         PURCHASE_ORDERS.require_status(order, "corrected", ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
         message = "More units would be taken back than have arrived."
         location, leaving = _plan_leaving(order, items, message, order.arrival_versions)
@@ -332,7 +326,7 @@ def _within_kept(order: Consignment, item: ConsignmentRow, value: Decimal | None
     if item.requested < kept.units:
         return item.replace(value=min(value, kept.value))
     billed = sum(one.value for step, one in order.list_items(item.product_id) if step.row.action == StepAction.FREIGHT)
-    late = min(billed, kept.value - value) if upgrades.TO_1_3.is_finished() else 0
+    late = min(billed, kept.value - value)
     return item.replace(value=kept.value, late_freight=late if late > 0 else None)
 
 
@@ -353,11 +347,10 @@ def add_freight(
 ) -> Consignment:
     """Add freight that was billed later to the goods that the shop has kept. They share it as in an arrival.
 
-    Raises `UpgradeUnfinished`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
+    Raises `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan:
-        upgrades.TO_1_2.require_finished("Freight after an arrival")
         if not freight:
             raise field_error("freight", "must be more than 0")
         kept = {one: line.arrived.less(line.returned) for one, line in order.lines.items()}

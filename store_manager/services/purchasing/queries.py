@@ -16,17 +16,11 @@ from store_manager.services.indexes.consignment_listings import OPEN, scope_of
 from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.requests import paging
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import datetime
     from uuid import UUID
-
-
-def _find_scope(kind: str, state: str, location: str) -> str:
-    """Return the smallest list that is complete. Servers of 1.1.0 write only those of the chain."""
-    return scope_of(kind, state, location if upgrades.TO_1_2.is_finished() else ALL)
 
 
 def find_page(
@@ -55,7 +49,7 @@ def find_page(
     if number:
         scope = f"number {number}"
     elif status in (ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, OPEN):
-        scope = _find_scope(kind, OPEN, location or ALL)
+        scope = scope_of(kind, OPEN, location or ALL)
     elif supplier_id:
         scope = f"supplier {supplier_id}"
     else:
@@ -71,13 +65,13 @@ def list_latest_orders(supplier_id: UUID, limit: int) -> list[Consignment]:
 
 def list_open(kind: str, location: str = ALL) -> Iterator[Consignment]:
     """Yield the drafts and the sent consignments of a location, and perhaps some others."""
-    return _walk(_find_scope(kind, OPEN, location), listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL)
+    return _walk(scope_of(kind, OPEN, location), listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL)
 
 
 def list_closed(kind: str, location: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
     """Yield the consignments of a location that ended in a range (naive UTC), and perhaps others."""
     end = listing_rows.time_of(before) if before else listing_rows.AFTER_ALL
-    return _walk(_find_scope(kind, ConsignmentStatus.CLOSED, location), listing_rows.time_of(since), end)
+    return _walk(scope_of(kind, ConsignmentStatus.CLOSED, location), listing_rows.time_of(since), end)
 
 
 def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consignment]:

@@ -25,7 +25,6 @@ from store_manager.services.indexes import consignment_listings
 from store_manager.services.stock import consignment_moves
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -86,7 +85,7 @@ def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
     row = step.row
     action = _ACTIONS_ON_VALUE.get(row.action, Action.RECEIVE)
     adjustments = None
-    if action is not Action.RECEIVE and upgrades.TO_1_3.is_finished():
+    if action is not Action.RECEIVE:
         order = consignment.until(row.step)
         adjustments = {item.product_id: tuple(_list_cost_adjustments(order, item)) for item in step.moving}
     return consignment_moves.receive(

@@ -53,7 +53,6 @@ from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import key_spent_error
 from store_manager.services.shop import currencies, locations
 from store_manager.services.stock import consignment_moves
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Iterable, Mapping, Sequence
@@ -139,9 +138,8 @@ class ConsignmentKind:
     def create(self, key: IdempotencyKey | None, plan: Callable[[], Sequence[ConsignmentRow]]) -> Consignment:
         """Write a draft, once for each key. `plan` returns its head, then its lines.
 
-        Raises `UpgradeUnfinished`, `KeyReused`, `KeySpent`, and as `plan`.
+        Raises `KeyReused`, `KeySpent`, and as `plan`.
         """
-        upgrades.TO_1_1.require_finished(f"A {self.noun}")
         earlier = self._find_created_by(key)
         if earlier:
             return earlier

@@ -15,7 +15,6 @@ from store_manager.services.purchasing import steps
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.shop import locations
 from store_manager.services.stock.moving_average import share_of
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -97,9 +96,7 @@ def receive(
     def plan(transfer: Consignment) -> Plan:
         head = transfer.head
         is_late = any(line.lost.units for line in transfer.lines.values())
-        if is_late:
-            upgrades.TO_1_2.require_finished("An arrival after the closing")
-        else:
+        if not is_late:
             TRANSFERS.require_status(transfer, "received", ConsignmentStatus.SENT)
         arrives_at = locations.resolve(location or head.destination)
         if arrives_at not in transfer.locations:

@@ -10,7 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.errors import RequestInvalid, field_error
+from store_manager.errors import field_error
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
@@ -123,15 +123,6 @@ def find_page(scope: Scope, at: datetime | None, *, limit: int | None, cursor: s
 def write_cursor(at: datetime, after: str | None) -> str | None:
     """Return the cursor of the next page of a report on a moment; None if no position is left."""
     return paging.encode_cursor(f"{at.isoformat(timespec='milliseconds')}/{after}") if after else None
-
-
-def has_moment(cursor: str) -> bool:
-    """Tell whether `read_cursor` accepts a cursor."""
-    try:
-        read_cursor(cursor)
-    except RequestInvalid:
-        return False
-    return True
 
 
 def read_cursor(cursor: str | None, pattern: str = stock_scans.POSITION) -> tuple[datetime | None, str | None]:

@@ -25,7 +25,6 @@ from store_manager.services.reports.estimates import Estimator
 from store_manager.services.requests import paging, throttling
 from store_manager.services.shop import shop
 from store_manager.services.stock.known_costs import FormerCosts
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -83,8 +82,7 @@ def read_lines(
     """Return up to `limit` lines, and the position after which more may follow. `describe` returns None for no line.
 
     There are fewer lines if the request's time is nearly over. Without a limit, it returns those of one portion, to be
-    added up. Once the upgrade is finished, these have all stocks of their products. `keep` passes over stocks before
-    their products are read.
+    added up. These have all stocks of their products. `keep` passes over stocks before their products are read.
     """
     allowed_s, lines, locations = context.require_time(), list[T](), set(scope.locations)
     done = None
@@ -177,8 +175,8 @@ def _read_portion(scope: Scope, after: str | None, *, is_for_sums: bool) -> _Por
 
 
 def _may_read_by_product() -> bool:
-    """Only a chain gains by it. A server of 1.1.0 would refuse the next cursor."""
-    return len(shop.current().all_locations) > 1 and upgrades.TO_1_2.is_finished()
+    """Only a chain gains by it."""
+    return len(shop.current().all_locations) > 1
 
 
 def _read_by_product(locations: list[str], after: UUID | None) -> _Portion:

@@ -14,13 +14,10 @@ from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
 from store_manager.services.reports import holdings, stock_scans
-from store_manager.services.reports.estimates import Estimator, Estimators
-from store_manager.services.reports.holdings import Holding, HoldingPage, Inventory, has_moment
+from store_manager.services.reports.estimates import Estimators
+from store_manager.services.reports.holdings import Holding, Inventory
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
-from store_manager.services.requests.paging import Page
-from store_manager.services.stock import balances, stock_lists
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -28,8 +25,6 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
-
-PRODUCTS_PER_READ = 500
 
 
 @dataclass
@@ -82,13 +77,10 @@ def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | 
         except ReportNotReady as error:  # callers of this report follow `next`, and expect no such error
             return StockValue(currency, [], holdings.write_cursor(moment, f"{error.details.get('progress', 0):02}%"))
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
-    as_before = at is None and (not has_moment(cursor) if cursor else not upgrades.TO_1_2.is_finished())
-    now, first = Inventory(scope.location) if as_before else None, cursor
+    first = cursor
     with stock_scans.stopping_at_deadline(lambda: cursor != first):
         while True:
-            page: Page[Holding] | HoldingPage = (
-                _find_on_sale(now, scope, cursor) if now else holdings.find_page(scope, at, limit=None, cursor=cursor)
-            )
+            page = holdings.find_page(scope, at, limit=None, cursor=cursor)
             _add(groups, page.items, currency)
             if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
                 break
@@ -106,12 +98,12 @@ def _add(groups: dict[str, CategoryValue], found: Iterable[Holding], currency: s
 def _find_moment_of_scan(at: datetime | None, cursor: str | None) -> datetime | None:
     """Return the moment for `_scan_chain`, or None if the stocks are read in pages.
 
-    Pages read the movements since a past moment in parallel. A server of 1.2.0 would refuse the cursor of a scan.
+    Pages read the movements since a past moment in parallel.
     """
     if cursor is None:
         now = clocks.now()
         is_present = at is None or now - holdings.PROVISIONAL < at <= now
-        return (at or now) if is_present and len(Scope(ALL).locations) > 1 and upgrades.TO_1_3.is_finished() else None
+        return (at or now) if is_present and len(Scope(ALL).locations) > 1 else None
     try:
         return holdings.read_cursor(cursor, stock_scans.PERCENT)[0]
     except RequestInvalid:
@@ -137,15 +129,3 @@ def _scan_chain(at: datetime, currency: str) -> StockValue:
         _add(groups, filter(None, found), currency)
         long_reports.advance(page.reached)
     return StockValue(currency, [groups[key] for key in sorted(groups)], None)
-
-
-def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Page[Holding]:
-    """Read only the products on sale, as servers of 1.1.0 do, so that either version can use the other's cursor."""
-    first, *others = scope.locations
-    limit = max(PRODUCTS_PER_READ // len(scope.locations), 1)
-    page = stock_lists.overview(limit=limit, cursor=cursor, location=first)
-    products = {line.product.product_id: line.product for line in page.items}
-    stocks = [line.stock for line in page.items]
-    stocks += [stock for location in others for stock in balances.find_many(products, location).values()]
-    found = (inventory.look_back(stock, Estimator(products[stock.place.product_id])) for stock in stocks)
-    return Page([one for one in found if one is not None], page.next)

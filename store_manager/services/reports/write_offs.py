@@ -21,13 +21,12 @@ from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
 from store_manager.services.reports.initial_stock import Dates, InitialStock
 from store_manager.services.reports.stock_history import StockHistory
-from store_manager.services.requests import paging
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import past_upgrades, upgrades
+from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -124,19 +123,19 @@ _shared = PageShare[WriteOffs]()
 
 def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
     """Return a page of the stocks that lost units on these days."""
-    if cursor and holdings.has_moment(cursor):  # the later pages of one report share the transfers
-        began_at, position = holdings.read_cursor(cursor)
+    began_at, position = holdings.read_cursor(cursor)
+    if began_at:  # the later pages of one report share the transfers
         report = _shared.get((scope, days, began_at), partial(WriteOffs, scope, days))
     else:
-        began_at = clocks.now() if upgrades.TO_1_2.is_finished() else None  # 1.1.0 would refuse such a cursor
-        position, report = paging.decode_cursor(cursor, stock_scans.CURSOR), WriteOffs(scope, days)
+        began_at = clocks.now()
+        report = WriteOffs(scope, days)
     describe, lost_incoming = report.describe, report.incoming
     lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit, keep=report.may_have_line)
     if lost_incoming and not last:  # a location has no stock of a product that never reached it
         heads = balances.find_many(lost_incoming, scope.location)
         unstocked = product_rows.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
         lines += filter(None, (describe(None, Estimator(product)) for product in unstocked.values()))
-    return Page(lines, holdings.write_cursor(began_at, last) if began_at else last and paging.encode_cursor(last))
+    return Page(lines, holdings.write_cursor(began_at, last))
 
 
 def _set_against_losses(sums: dict[Flow, Valued]) -> None:

@@ -66,7 +66,6 @@ from store_manager.services.stock.group_commit import (
 )
 from store_manager.services.stock.operations import ANY_SHORTAGE, Balance, Decision, Finds, Operation, Refusal
 from store_manager.services.stock.rules import decide
-from store_manager.services.system import upgrades
 from store_manager.services.unique_values import locks
 
 if TYPE_CHECKING:
@@ -351,7 +350,7 @@ def _clears_leftovers(product: Product, place: StockPlace, operation: Operation)
 
 
 def require_valid(operation: Operation) -> None:
-    """Raise `RequestInvalid` for a sign that contradicts the reason or a wrong unit cost, and `UpgradeUnfinished`."""
+    """Raise `RequestInvalid` for a sign that contradicts the reason or a wrong unit cost."""
     _require_valid_cost(operation)
     if operation.quantity < 0 and operation.reason in ADDING_REASONS:
         problem = FieldError("reason", "must be CORRECTION, DAMAGED or LOST if units are removed")
@@ -369,7 +368,6 @@ def _require_valid_cost(operation: Operation) -> None:
     if operation.action is not Action.REVALUE and operation.quantity <= 0:
         problem = FieldError("unit_cost", "needs a `delta` above 0")
         raise RequestInvalid("Only units that are added can have a cost.", [problem])
-    upgrades.TO_1_1.require_finished("A unit cost of stock")
 
 
 def require_tracked(product: Product) -> None:
@@ -455,8 +453,7 @@ def _units_change_of(decision: Decision) -> UnitsChange:
 def build_first_count(product: Product, operation: Operation) -> FirstCount:
     """Return the rows by which a new product gets its first count at the main location, as of its creation.
 
-    Nothing is written, and the same arguments give the same rows. The units come at the product's cost, so call it only
-    once the upgrade is finished.
+    Nothing is written, and the same arguments give the same rows. The units come at the product's cost.
     """
     place = StockPlace(product.product_id, MAIN)
     decision = decide(Balance(), replace(operation, made_by=product.updated_by, product=product), None)

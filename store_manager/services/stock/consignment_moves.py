@@ -12,16 +12,15 @@ from typing import TYPE_CHECKING, NamedTuple, TypeGuard
 from uuid import UUID, uuid5
 
 from store_manager import clocks
-from store_manager.dao import conditional
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import Action, StockPlace
-from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages, undoing
+from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of, without_undone
 from store_manager.services.stock.operations import Balance, Operation
-from store_manager.services.system import past_upgrades, upgrades
+from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -29,9 +28,6 @@ if TYPE_CHECKING:
     from decimal import Decimal
 
     from store_manager.models.stocks import Stock
-
-UNDO_ATTEMPTS = 30
-"""The lines of one import may compete for a stock, and each round lets at least one of them through."""
 
 
 class Moved(NamedTuple):
@@ -124,7 +120,7 @@ def receive(
 
 def find_settled(stock: Stock, consignment_id: UUID, units: int) -> shortages.Settled:
     """Return the shortage that a consignment's goods have settled, if too few are available to take these back."""
-    if units <= stock.available or not upgrades.TO_1_4.is_finished():
+    if units <= stock.available:
         return shortages.Settled()
     movements = list(islice(balances.read_back(stock, since=None), replay_windows.MAX_MOVEMENTS))
     own_ids = {one.operation_id for one in movements if one.consignment_id == consignment_id}
@@ -156,7 +152,6 @@ def reverse(
 ) -> dict[UUID, Moved]:
     """Do what `send` does, and leave each stock's value and shortage as if these goods had never arrived.
 
-    During an upgrade, a stock that keeps changing or whose count has written them off loses just the `values`.
     Raises `OutcomeUnknown`.
     """
     operations = {
@@ -168,17 +163,6 @@ def reverse(
         operations[key] = replace(operations[key], max_short=settled.units, settled=settled.sold_ahead)
         if Balance.of(stock).count_written_off(came_at.get(key)) > count_written_off(stock, came_at.get(key)):
             operations[key] = replace(operations[key], came_at=None)
-    waiting = {} if _may_be_forgotten(since) or upgrades.TO_1_3.is_finished() else operations
-    for _ in islice(conditional.attempts(), UNDO_ATTEMPTS):
-        planned = {
-            key: undoing.plan(stock, waiting[key])
-            for key, stock in balances.find_many(waiting, location).items()
-            if not Balance.of(stock).count_written_off(waiting[key].came_at)
-        }
-        done = balances.run_together(balances.locate(planned, location))
-        waiting = {key: waiting[key] for key, one in done.items() if one.decision.refusal}
-        if not waiting:
-            break
     return _propagate_costs(_run_once(operations, location, since), location)
 
 

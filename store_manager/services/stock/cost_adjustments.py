@@ -39,7 +39,7 @@ from store_manager.services.stock.group_commit import intend_replay
 from store_manager.services.stock.known_costs import FormerCosts
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Operation, Undo
-from store_manager.services.system import past_upgrades, upgrades
+from store_manager.services.system import past_upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ MAX_ROUNDS = 30
 def require_within_bound(product_id: UUID, since: datetime) -> None:
     """Raise `TooLateToCorrect` if a product has too many movements since a time (naive UTC) to replay them."""
     heads = _find_stocks(product_id)
-    if sum(one.version for one in heads) <= replay_windows.MAX_MOVEMENTS or not upgrades.TO_1_3.is_finished():
+    if sum(one.version for one in heads) <= replay_windows.MAX_MOVEMENTS:
         return
     moved = (takewhile(lambda one: one.created_at >= since, balances.read_back(head, since=since)) for head in heads)
     if next(islice(chain.from_iterable(moved), replay_windows.MAX_MOVEMENTS, None), None):
@@ -94,9 +94,8 @@ def find_delivered(stock: Stock, delivery: StockMovement | LedgerMovement) -> Lo
 def correct_delivery(place: StockPlace, delivery: StockMovement | LedgerMovement, value: Decimal) -> bool:
     """Give the units of an adjustment their right value; return False if they had it, or were reversed. Idempotent.
 
-    Raises `UpgradeUnfinished`, `TooLateToCorrect`, `OutcomeUnknown`.
+    Raises `TooLateToCorrect`, `OutcomeUnknown`.
     """
-    upgrades.TO_1_3.require_finished("The correction of a cost")
     require_within_bound(place.product_id, delivery.created_at)
     flow = flows.flow_of(delivery.reason, delivery.delta)
     for _ in conditional.attempts():
@@ -161,25 +160,18 @@ def propagate_since(place: StockPlace, since: datetime) -> None:
 
 
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
-    """Propagate the cost adjustment in a movement, if it has one. Raises `OutcomeUnknown`.
-
-    While servers of 1.2.0 may run, only an undo is propagated, and only to the orders of its own stock.
-    """
-    is_upgraded = upgrades.TO_1_3.is_finished()
+    """Propagate the cost adjustment in a movement, if it has one. Raises `OutcomeUnknown`."""
     if cause is None or not flows.needs_replay(cause):
-        return
-    if not is_upgraded and not flows.is_undo(cause):
         return
     outcomes.locate(balances.path_of(place))
     for _ in islice(conditional.attempts(), MAX_ROUNDS):
-        replay = _replay(place, cause, follows_transfers=is_upgraded)
-        if is_upgraded and _correct_stocks(place, replay, cause.happened_at):
+        replay = _replay(place, cause)
+        if _correct_stocks(place, replay, cause.happened_at):
             continue
         if _correct_documents(replay) or _replace_lost_value(replay):
             continue
         _note_changed_sales(replay)
-        if is_upgraded:
-            parallel.run_in_background(intend_replay(place, cause).withdraw)
+        parallel.run_in_background(intend_replay(place, cause).withdraw)
         return
     raise _unfinished_error()
 
@@ -202,16 +194,16 @@ def _note_changed_sales(replay: Replay) -> None:
 
 def is_propagated(place: StockPlace, cause: StockMovement | LedgerMovement) -> bool:
     """Tell whether all orders have the cost that a replay gives them."""
-    return not _list_wrong_orders(_replay(place, cause, follows_transfers=upgrades.TO_1_3.is_finished()))
+    return not _list_wrong_orders(_replay(place, cause))
 
 
 def _unfinished_error() -> OutcomeUnknown:
     return OutcomeUnknown("Other requests keep changing this product. Its cost will be corrected in a moment.")
 
 
-def _replay(place: StockPlace, cause: StockMovement | LedgerMovement, *, follows_transfers: bool) -> Replay:
+def _replay(place: StockPlace, cause: StockMovement | LedgerMovement) -> Replay:
     stock = balances.find(*place, serial=True) or balances.get(*place)
-    return replay_from(stock, partial(balances.read_back, since=None), cause, follows_transfers=follows_transfers)
+    return replay_from(stock, partial(balances.read_back, since=None), cause, follows_transfers=True)
 
 
 def replay_from(
@@ -332,17 +324,14 @@ def _correct_stocks(cause: StockPlace, replay: Replay, happened_at: datetime | N
 
 def _plan(window: Window) -> Operation | None:
     adjustments = tuple(window.list_cost_adjustments())
-    is_upgraded = upgrades.TO_1_5.is_finished()
-    loses_its_value = is_upgraded and window.end.value is None  # so that its next value is a first value
+    loses_its_value = window.end.value is None  # so that its next value is a first value
     value = window.end.value if window.stock.on_hand or loses_its_value else window.stock.value
     right = Undo(flows.sum_cost_adjustments(adjustments), value)
     is_needed = right.parts or any(not one.units for one in adjustments)  # a later replay may begin between two of them
     if not is_needed:
         return None
-    sold_ahead = Lot()
-    if is_upgraded:
-        sold_ahead = Lot(0, window.sum_sold_ahead_change())
-        right = replace(right, surplus_change=window.sum_surplus_change())
+    sold_ahead = Lot(0, window.sum_sold_ahead_change())
+    right = replace(right, surplus_change=window.sum_surplus_change())
     return Operation(Action.RECOST, uuid4(), undo=right, late_costs=adjustments, sold_ahead=sold_ahead)
 
 

@@ -60,7 +60,6 @@ from store_manager.services.stock import averages, first_values, flows, recounts
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Archiver
 from store_manager.services.stock.operations import BY_HAND, Balance, Decision, Operation, Reservation
-from store_manager.services.system import upgrades
 from store_manager.utils import clock_records
 
 if TYPE_CHECKING:
@@ -345,7 +344,7 @@ def _plan(
 ) -> _Plan | None:
     """Decide the operations and build their rows. Return None if the stock must be read at SERIAL first."""
     stock_id = place.stock_id
-    balance = _balance_for_oldest_server(head)
+    balance = Balance.of(head)
     if not is_serial and balance.version in failed_versions:
         return None  # a replica is behind, or a reservation was not as assumed
     recorded = _read_reservations(stock_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
@@ -357,13 +356,13 @@ def _plan(
     if any(map(value_rules.may_need_cost, befores, firsts)):
         average = averages.find(place, head) if any(map(value_rules.needs_average, befores, firsts)) else None
         operations = _with_costs(place, operations, average)
-        decisions = rules.decide_all(balance, _without_early_costs(operations), recorded)
+        decisions = rules.decide_all(balance, operations, recorded)
     completed, changes, at = [], [], _time_movement(head)
     for decision in decisions:
         if decision.changes:
             changes.append(build_change(stock_id, decision, at, recorded))
         completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
-    for cause in _name_brought_costs(head, balance, changes):
+    for cause in _name_brought_costs(head, changes):
         completed = [_with_follow_up(one, place, cause) for one in completed]
     return _Plan(operations, completed, changes, balance, at)
 
@@ -372,13 +371,11 @@ def _list_movements(changes: list[stock_rows.StockChange]) -> list[StockMovement
     return [movement for change in changes for movement in change.movements]
 
 
-def _name_brought_costs(
-    head: Stock | None, balance: Balance, changes: list[stock_rows.StockChange]
-) -> list[StockMovement]:
+def _name_brought_costs(head: Stock | None, changes: list[stock_rows.StockChange]) -> list[StockMovement]:
     """Return the movements that bring a cost for earlier ones. A first value then names where its replay begins."""
     settlings = (change.already_sold for change in changes if change.already_sold)
     causes = list(filter(flows.needs_replay, settlings))
-    if head is not None and head.value is None and not balance.replays_as_1_4:
+    if head is not None and head.value is None:
         first = first_values.name_uncosted_units(head, _list_movements(changes))
         if first is not None:
             causes.append(first)
@@ -389,18 +386,6 @@ def _with_follow_up(completed: CompletedOperation, place: StockPlace, cause: Sto
     """Have a cost propagated by the request that has brought it."""
     is_its_own = completed.decision.operation.operation_id == cause.operation_id
     return replace(completed, follow_up=intend_replay(place, cause)) if is_its_own else completed
-
-
-def _balance_for_oldest_server(head: Stock | None) -> Balance:
-    """Return a stock's balance, marked so that the rules write nothing that a running older server would misread."""
-    balance = Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
-    if not upgrades.TO_1_3.is_finished():
-        balance = replace(balance, recounted=None)
-    if not upgrades.TO_1_4.is_finished() and balance.reserved <= balance.on_hand:
-        balance = replace(balance, can_wait=False)
-    if not upgrades.TO_1_5.is_finished():
-        balance = replace(balance, replays_as_1_4=True)
-    return balance
 
 
 def _time_movement(head: Stock | None) -> datetime:
@@ -460,10 +445,8 @@ def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -
 
 def _intend_replays(place: StockPlace, movements: list[StockMovement]) -> None:
     """Write an intent for each movement that changes what earlier units cost."""
-    causes = [movement for movement in movements if flows.needs_replay(movement)]
-    if causes and upgrades.TO_1_3.is_finished():
-        for cause in causes:
-            intend_replay(place, cause).write()
+    for cause in filter(flows.needs_replay, movements):
+        intend_replay(place, cause).write()
 
 
 def intend_replay(place: StockPlace, movement: StockMovement | LedgerMovement) -> Intent:
@@ -479,16 +462,6 @@ def _with_costs(place: StockPlace, operations: list[Operation], average: Lot | N
     """Give every operation the stock's average and the product, which is read unless a caller has just read it."""
     product = _known_product(operations) or product_rows.find(place.product_id)
     return [replace(one, product=one.product or product, average=average or one.average) for one in operations]
-
-
-def _without_early_costs(operations: list[Operation]) -> list[Operation]:
-    """Keep a product's cost from giving a stock its first value while 1.0.0 may run, which would not update it.
-
-    A value that exists or is given shows that the upgrade is finished, even if this process does not know it yet.
-    """
-    if upgrades.TO_1_1.is_finished():
-        return operations
-    return [replace(one, product=None) if one.value is None and one.unit_cost is None else one for one in operations]
 
 
 def _read_reservations(
@@ -516,8 +489,7 @@ def _read_reservations(
 def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained: int = 0) -> Stock:
     """Return the first row of a stock with this balance."""
     is_main = place.location == MAIN
-    keeps_surplus = balance.found.units and upgrades.TO_1_3.is_finished()
-    surplus = {SURPLUS_KEY: tuple(balance.found)} if keeps_surplus else {}
+    surplus = {SURPLUS_KEY: tuple(balance.found)} if balance.found.units else {}
     return Stock(
         product_id=place.stock_id,
         kind=HEAD,
@@ -532,7 +504,7 @@ def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained
         counted=balance.counted or None,
         missing=tuple(balance.missing) if balance.missing.units else None,
         sold_ahead=tuple(balance.sold_ahead) if balance.sold_ahead.units else None,
-        flows=surplus | recounts.to_stored(balance.recounted or ()),
+        flows=surplus | recounts.to_stored(balance.recounted),
         branch=None if is_main else place.location,
         branch_product_id=None if is_main else place.product_id,
     )
@@ -595,19 +567,10 @@ def _build_movement(stock_id: StockId, decision: Decision, at: datetime) -> Stoc
         flows={flow.value: tuple(part) for flow, part in (decision.parts or {}).items()},
         consignment_id=operation.consignment_id,
         late_costs=list(map(tuple, operation.late_costs)),
-        # The ledger of version 1.3.0 lacks this column.
-        sold_ahead=tuple(decision.sold_ahead) if any(decision.sold_ahead) and decision.after.can_wait else None,
+        sold_ahead=tuple(decision.sold_ahead) if any(decision.sold_ahead) else None,
     )
-    _add_columns_of_1_3(movement, operation)
+    if operation.is_undo or reason == flows.UNDO_REASON:
+        movement.is_undo = operation.is_undo
+    if operation.happened_at is not None and operation.happened_at < movement.created_at:
+        movement.happened_at = operation.happened_at
     return movement
-
-
-def _add_columns_of_1_3(movement: StockMovement, operation: Operation) -> None:
-    """Note whether a movement is an undo, and when it happened, unless archiving by a server of 1.2.0 would lose it."""
-    may_be_undo = operation.is_undo or movement.reason == flows.UNDO_REASON
-    is_backdated = operation.happened_at is not None and operation.happened_at < movement.created_at
-    if (may_be_undo or is_backdated) and upgrades.TO_1_3.is_finished():
-        if may_be_undo:
-            movement.is_undo = operation.is_undo
-        if is_backdated:
-            movement.happened_at = operation.happened_at

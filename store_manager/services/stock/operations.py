@@ -111,12 +111,6 @@ class Balance:
     `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
     `missing` and `sold_ahead` are those of `Stock`. `found` is its `unconfirmed_surplus`, and `recounted` has its
     `reversible_recounts`.
-
-    While servers of 1.1.0 may run, the stock `is_plain`: those would neither update these four, nor copy the `flows`
-    and the `correction_value` of a movement.
-    While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that reverse it.
-    While servers of 1.3.0 may run, `can_wait` is false: those expect all reserved units to be on hand.
-    While servers of 1.4.0 may run, the stock `replays_as_1_4`: those give other first values, and replay no `SETTLED`.
     """
 
     on_hand: int = 0
@@ -128,16 +122,13 @@ class Balance:
     missing: Lot = field(default=NO_UNITS, compare=False)
     sold_ahead: Lot = field(default=NO_UNITS, compare=False)
     found: Lot = field(default=NO_UNITS, compare=False)
-    recounted: recounts.Recounts | None = field(default=(), compare=False)
-    is_plain: bool = field(default=False, compare=False)
-    can_wait: bool = field(default=True, compare=False)
-    replays_as_1_4: bool = field(default=False, compare=False)
+    recounted: recounts.Recounts = field(default=(), compare=False)
 
     @classmethod
-    def of(cls, head: Stock | None, *, is_plain: bool = False) -> Balance:
+    def of(cls, head: Stock | None) -> Balance:
         """Return the balance of a stock's first row, which may not exist yet."""
         if head is None:
-            return cls(is_plain=is_plain)
+            return cls()
         return cls(
             on_hand=head.on_hand,
             reserved=head.reserved,
@@ -149,7 +140,6 @@ class Balance:
             sold_ahead=Lot(*head.sold_ahead or ()),
             found=Lot(*head.unconfirmed_surplus or ()),
             recounted=recounts.from_stored(head.reversible_recounts),
-            is_plain=is_plain,
         )
 
     @property

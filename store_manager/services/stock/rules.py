@@ -162,15 +162,12 @@ def _settle_sold_ahead(decision: Decision) -> Decision:
     if is_delivery:
         reason = MovementReason.ALREADY_SOLD
         value = Lot(decision.delta, decision.value).part(units).value
-    elif balance.can_wait:
+    else:
         reason = MovementReason.SETTLED
         brought = sold.value if operation.action is Action.RELEASE else None
         value = moving_average.reverse(balance.value, balance.on_hand, units, brought).moved
-    else:  # while servers of 1.3.0 may run, only a delivery settles
-        return decision
-    is_replayed = is_delivery or not balance.replays_as_1_4
     lacks_any_cost = value is None and not sold.value
-    false_surplus = sold if is_replayed and not lacks_any_cost else Lot(units, value)
+    false_surplus = Lot(units, value) if lacks_any_cost else sold
     taking = Operation(
         Action.SEND,
         operation.operation_id,

@@ -29,7 +29,6 @@ from store_manager.services.stock import balances
 from store_manager.services.stock.group_commit import build_head
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -190,7 +189,7 @@ def find_low(
     """
     name = low_stock.find_list(below, location) if location == MAIN or counted else None
     if short:
-        name = low_stock.SHORT if upgrades.TO_1_4.is_finished() else None
+        name = low_stock.SHORT
     at, outdated = clocks.now(), list[Product]()
 
     def keep(line: StockLine) -> bool:

@@ -74,8 +74,6 @@ def with_late_costs(
 
     Units that it has added stay as they are, because their undo is replayed.
     """
-    if not upgrades.TO_1_5.is_finished():
-        return original
     later = (movement for movement in movements if movement.sequence > original.sequence)
     late_costs = [CostAdjustment._make(cost) for movement in later for cost in movement.late_costs]
     if late_costs and flows.sold_ahead_of(original).units < 0:

@@ -81,8 +81,6 @@ def _count_units_to_find(balance: Balance, operation: Operation, units: int) -> 
     """Return how many of the units to reserve are booked as found."""
     if operation.finds is Finds.COUNTED_OFF:  # a count after the sale has taken them all off already
         return units
-    if not balance.can_wait:  # servers of 1.3.0 expect every reserved unit to be on hand
-        return max(units - balance.available, 0)
     if operation.finds:  # a sale takes what is on the shelf, even if it is promised
         return max(units - balance.on_hand, 0)
     return 0  # an order waits for its goods

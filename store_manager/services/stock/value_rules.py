@@ -26,8 +26,6 @@ So that a mistake can be reversed at the value that it moved, a `Balance` rememb
 | `found` | the surplus that no later count has confirmed | `_update_unconfirmed_surplus` |
 | `recounted` | what the latest recounts have changed | `_update_reversible_recounts` |
 
-A balance `is_plain` while servers of 1.1.0 may run, which know none of these.
-
 For example, a stock has 10 units that are worth 100.00:
 
 | Then | Units | Value | Because |
@@ -64,7 +62,7 @@ def with_value(before: Balance, decision: Decision) -> Decision:
     valuation, parts = _value_by_case(before, decision)
     decision = _record_valuation(before, decision, valuation)
     given_flow = decision.operation.flow
-    if given_flow and not parts and not before.is_plain:
+    if given_flow and not parts:
         parts = {given_flow: _signed_lot(decision.delta, valuation.moved)}
     if parts:
         decision = replace(decision, parts=parts)
@@ -195,13 +193,10 @@ def _value_units(before: Balance, operation: Operation, delta: int) -> Valuation
     if operation.action is Action.REVALUE:
         return Valuation(after=given, opening=given if before.value is None else None)
     if delta <= 0:
-        return _value_leaving_units(before, -delta, given)
+        return moving_average.take(before.value, before.on_hand, -delta, given if delta else None)
     if given is None and not before.on_hand and operation.average:
         given = operation.average.part(delta).value
-    product = operation.product
-    if before.on_hand and before.replays_as_1_4:
-        product = moving_average.limit_to_1_4(product, given)
-    return moving_average.add(before.value, before.on_hand, delta, given, product)
+    return moving_average.add(before.value, before.on_hand, delta, given, operation.product)
 
 
 def _find_given_value(before: Balance, operation: Operation, delta: int) -> Decimal | None:
@@ -220,16 +215,6 @@ def _find_given_value(before: Balance, operation: Operation, delta: int) -> Deci
     return operation.value
 
 
-def _value_leaving_units(before: Balance, units: int, given: Decimal | None) -> Valuation:
-    """Value units that leave, at the `given` value or else at the average."""
-    if not units:
-        given = None
-    elif before.is_plain and given is not None and before.value is not None:
-        # A plain stock can't record a correction. So the last units take what is left, and no units take more.
-        given = None if units == before.on_hand else min(given, before.value)
-    return moving_average.take(before.value, before.on_hand, units, given)
-
-
 def _mark_own_cost(before: Balance, decision: Decision, valuation: Valuation) -> Parts | None:
     """Return parts for units that come at a `unit_cost` which happens to equal the stock's average; else None.
 
@@ -237,7 +222,7 @@ def _mark_own_cost(before: Balance, decision: Decision, valuation: Valuation) ->
     """
     operation = decision.operation
     comes_at_own_cost = decision.delta > 0 and operation.unit_cost is not None
-    if not comes_at_own_cost or not before.on_hand or before.is_plain:
+    if not comes_at_own_cost or not before.on_hand:
         return None
     came = Lot(decision.delta, valuation.moved)
     at_average = Lot(before.on_hand, before.value).part(came.units)
@@ -249,7 +234,7 @@ def _mark_own_cost(before: Balance, decision: Decision, valuation: Valuation) ->
 def _mark_last_average(before: Balance, decision: Decision, valuation: Valuation) -> Parts | None:
     """Return parts for a delivery that comes into an empty stock at a former average, which a replay then follows."""
     operation = decision.operation
-    is_delivery = operation.reason == MovementReason.RECEIVED and not before.replays_as_1_4
+    is_delivery = operation.reason == MovementReason.RECEIVED
     if is_delivery and operation.average is not None and needs_average(before, decision):
         return {Flow.PURCHASES: Lot(decision.delta, valuation.moved)}
     return None
@@ -257,10 +242,9 @@ def _mark_last_average(before: Balance, decision: Decision, valuation: Valuation
 
 def _value_recount(before: Balance, decision: Decision) -> tuple[Valuation, Parts | None]:
     """Value units that were found, or are not there. They first reverse what the latest recounts have changed."""
-    reversible = before.recounted
-    if reversible == ():  # a late sale corrects its count, whatever has come since
-        reversible = decision.operation.counted_off
-    balance, reversals = _reverse_recounts(before, reversible or (), decision.delta)
+    # A late sale corrects its count, whatever has come since.
+    reversible = before.recounted or decision.operation.counted_off
+    balance, reversals = _reverse_recounts(before, reversible, decision.delta)
     reversed_lot = flows.total(reversals)
     rest = replace(decision, delta=decision.delta - reversed_lot.units)
     if decision.delta >= 0 and (reversals or balance.missing.units):
@@ -345,8 +329,7 @@ def _update_missing(before: Balance, decision: Decision) -> Decision:
     operation = decision.operation
     is_found = decision.delta > 0 and operation.reason == MovementReason.FOUND
     may_change = operation.action in BY_HAND or is_found or decision.parts
-    is_tracked = not before.is_plain or before.missing.units
-    if not (may_change and is_tracked):
+    if not may_change:
         return decision
     missing = _add_to_missing(before.missing, _parts_of(decision))
     return replace(decision, after=replace(decision.after, missing=missing))
@@ -365,7 +348,7 @@ def _update_sold_ahead(before: Balance, decision: Decision) -> Decision:
     operation = decision.operation
     if operation.action is Action.COUNT:  # a count ends the shortage
         added = before.sold_ahead.negated()
-    elif operation.finds is Finds.SOLD_AHEAD and not before.is_plain:
+    elif operation.finds is Finds.SOLD_AHEAD:
         added = Lot(decision.delta, _value_sold_ahead(decision))
     elif unsold := _count_found_but_unsold(before, decision):
         added = before.sold_ahead.part(unsold).negated()
@@ -398,7 +381,7 @@ def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision
     parts = decision.parts or {}
     if not parts and decision.delta > 0:
         parts = {Flow.SURPLUSES: Lot(decision.delta, decision.value)}
-    if confirms_surplus(operation.action, before.on_hand, decision.delta, as_1_4=before.replays_as_1_4):
+    if confirms_surplus(operation.action, before.on_hand, decision.delta):
         found = NO_UNITS
     elif operation.undo and operation.undo.surplus_change is not None:
         found = _add_to_surplus(before.found, {Flow.SURPLUSES: Lot(0, operation.undo.surplus_change)})
@@ -409,10 +392,11 @@ def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision
     return replace(decision, after=replace(decision.after, found=found))
 
 
-def confirms_surplus(action: str, on_hand: int, delta: int, *, as_1_4: bool) -> bool:
+def confirms_surplus(action: str, on_hand: int, delta: int, *, as_1_4: bool = False) -> bool:
     """Tell whether a change of the units `on_hand` ends the unconfirmed surplus.
 
     A count that agrees does. A revalued or empty stock no longer has the value that its surplus brought.
+    With `as_1_4`, for a movement from before the upgrade to 1.5, only the count does.
     """
     if action == Action.COUNT and not delta:
         return True
@@ -441,8 +425,6 @@ def _add_to_surplus(surplus: Lot, parts: Parts) -> Lot:
 
 def _update_reversible_recounts(before: Balance, decision: Decision) -> Decision:
     """Track the changes that the next recount may reverse."""
-    if before.recounted is None:  # older servers could not read them
-        return decision
     if not before.recounted and not _is_recount(decision.operation):
         return decision
     starts_anew = before.is_new or decision.after.value is None
