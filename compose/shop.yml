@@ -17,7 +17,8 @@ services:
 
   schema:
     extends: { file: services.yml, service: store-with-build }
-    command: [schema, sync]
+    # `up` stops the only server before it runs a new image here.
+    command: [schema, sync, --servers-stopped]
     environment: &settings
       CASSANDRA_HOSTS: cassandra
       CASSANDRA_REPLICATION_FACTOR: 1

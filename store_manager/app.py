@@ -46,7 +46,6 @@ from store_manager.http.operations import NEEDS
 from store_manager.services.access import first_key, roles
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.catalogue import logos
-from store_manager.services.indexes import legacy_search
 from store_manager.services.system import backup_records, store_id, upgrades
 from store_manager.services.till_records import seals
 from store_manager.services.upkeep import currency_changes, jobs, outage_watch
@@ -165,9 +164,8 @@ def create_app(
 def _check_data(settings: Settings, keys: AccessKeys) -> None:
     """Read what every request relies on, before the first one is served from the database."""
     backup_records.require_finished_restore()
+    upgrades.require_servable()
     currency_changes.prepare(settings)
-    legacy_search.read_state()
-    upgrades.read()
     seals.read_key()
     store_id.read_id()
     if settings.store_first_key:
@@ -181,12 +179,14 @@ def roles_of(settings: Settings) -> dict[str, frozenset[str]]:
 
 
 def require_schema(settings: Settings) -> None:
-    """Raise SchemaBehind if the keyspace lacks a table or column that the store uses.
+    """Raise SchemaBehind if the keyspace lacks a table or column that the store uses, or has another format.
 
     Returns normally if the database does not respond, because the service can wait for that.
     """
     with suppress(DatabaseUnavailable), closing(connect(settings)) as database:
         database.prepare()
+        backup_records.require_finished_restore()
+        upgrades.require_servable()
 
 
 def require_key(settings: Settings) -> None:

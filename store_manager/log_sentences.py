@@ -64,7 +64,6 @@ SENTENCES = {
     "webhook_failed": "A webhook's receiver has not taken an event.",
     "webhooks_failed": "The sending of webhooks has failed.",
     "webhooks_put_off": "The sending of webhooks is put off.",
-    "words_not_copied": "The search words of an older version could not be copied.",
     "worker_died": "A worker process has ended unexpectedly, so another one replaces it.",
     "worker_frozen": "{message}",
 }

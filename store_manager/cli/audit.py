@@ -22,8 +22,8 @@ from store_manager.maintenance.audit.findings import Finding, GracePeriod, Sever
 from store_manager.maintenance.audit.verdicts import Verdict
 from store_manager.maintenance.backups import marks
 from store_manager.maintenance.backups.saving import with_long_timeouts
+from store_manager.schema import fences
 from store_manager.services.system import upgrades
-from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
 
@@ -92,7 +92,9 @@ def _state(finding: Finding) -> str:
 @click.command()
 @click.option("--repair", is_flag=True, help="Repair each finding that has only one correct fix, as recovery would.")
 @click.option(
-    "--finish-upgrade", is_flag=True, help="Once all servers run this version: repair, and allow the new features."
+    "--finish-upgrade",
+    is_flag=True,
+    help="Once all servers run this version: repair, shut older servers out, and allow the new features.",
 )
 @click.option("--accept", is_flag=True, help="In a shop of `setup`: raise no more alarms for what is wrong now.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as one JSON object.")
@@ -110,6 +112,7 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
         if accept and not settings.store_address:
             raise click.UsageError("--accept ends an alarm, and only a shop of `setup` has alarms.")
         database.prepare()
+        upgrades.require_servable()
         verdict = Verdict(settings)
         checks = audits.plan(GracePeriod.of(settings))
         with _progress_bars([check.name for check in checks]) as bars:
@@ -121,8 +124,8 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
                     summary.looked_at[event.check] = event.looked_at
                     bars.update(event)
         if finish_upgrade and verdict.may_finish_upgrade:
-            finishing_upgrades.finish()
-        summary.unfinished_upgrades = [upgrade.release for upgrade in upgrades.list_unfinished()]
+            fences.finish_upgrade(database, settings)
+        summary.unfinished_upgrades = [] if upgrades.is_finished() else [upgrades.RELEASE]
         advice = verdict.conclude(accept=accept)
         marks.mark_kept(settings)
     if as_json:
@@ -169,7 +172,7 @@ def _print(summary: _AuditSummary, keyspace: str) -> None:
     if hidden:
         out.print(f"... and {hidden:,} more")
     if summary.unfinished_upgrades:
-        out.print(finishing_upgrades.REMINDER, soft_wrap=True)
+        out.print(fences.REMINDER, soft_wrap=True)
     looked_at = ", ".join(f"{name}: {number:,}" for name, number in summary.looked_at.items() if number)
     out.print(f"Keyspace {keyspace}: checked in {summary.duration_s} s ({looked_at or 'it is empty'})")
     repaired, in_flight = summary.counts[REPAIRED], summary.counts[Severity.IN_FLIGHT]

@@ -19,7 +19,7 @@ from rich.table import Table
 from store_manager import logs
 from store_manager.cli import checking
 from store_manager.database.connections import connect, open_database
-from store_manager.schema import advice, fills, locks, migrations, own_tables, unlisted_models
+from store_manager.schema import advice, conversion, fills, locks, migrations, own_tables, unlisted_models
 from store_manager.schema.comparisons import list_statements, plan
 from store_manager.schema.errors import ConfirmationMissing
 from store_manager.schema.runner import BackfillProgress, SyncOptions
@@ -114,6 +114,8 @@ def show_plan(*, confirm: tuple[str, ...], directory: Path | None, as_json: bool
         planned = plan(database, settings)
         pending = migrations.find_pending(database, settings, directory, confirm)
         planned = replace(planned, steps=advice.look_for_values(database, planned.steps))
+        if conversion.is_needed(database):
+            planned = replace(planned, remarks=(*planned.remarks, conversion.TWO_WAYS))
     if as_json:
         _print_json(settings, planned.steps, remarks=list(planned.remarks), pending=[one.name for one in pending])
     else:
@@ -205,6 +207,9 @@ def run_sync(
 
     Nothing is destroyed unless --allow names it or you agree to it on a terminal; `plan` prints the names. Every node
     must respond, except those named by --without.
+
+    A store from before version 1.5.0 is converted. That needs --servers-stopped, and older servers can't start
+    afterwards.
 
     A new column that sorts to place 33 or later can damage a cluster of several nodes while the store is in use. Unless
     every node has Cassandra 4.1.12, 5.0.9 or later, stop all servers first, and pass --servers-stopped. If you also

@@ -15,9 +15,7 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.errors import DatabaseUnavailable, SchemaBehind
 from store_manager.models import MODELS, Order
-from store_manager.services.indexes import legacy_search
 from store_manager.settings import load
 
 BANNER = """Connected to the keyspace {keyspace}. The Models are imported, and `MODELS` lists them.
@@ -36,8 +34,6 @@ def shell() -> None:
     settings = load()
     imported: list[Any] = [*MODELS, Decimal, UUID, uuid4, date, datetime, timedelta]
     with closing(connections.connect(settings)) as database:
-        with suppress(DatabaseUnavailable, SchemaBehind):  # the shell also serves to look into such a keyspace
-            legacy_search.read_state()
         names = {one.__name__: one for one in imported}
         names["Order"] = Order
         names |= {"__name__": "__main__", "MODELS": MODELS, "settings": settings, "database": database}

@@ -14,6 +14,7 @@ from cassandra.metadata import protect_name
 from store_manager.models import MODELS
 from store_manager.schema import advice, late_columns, own_tables, table_options
 from store_manager.schema.agreements import read_cluster_state
+from store_manager.schema.packaged import RETIRED_TABLES
 from store_manager.schema.recorded_ddl import keyspace_ddl, table_ddl
 from store_manager.schema.replications import compare_replication, refuse_factor
 from store_manager.schema.steps import Plan, Safety, Step
@@ -168,7 +169,8 @@ def _drop_undeclared(keyspace: ExistingKeyspace, tables: Iterable[Table], types:
     declared = {table.name: table for table in tables}
     name, found = protect_name(keyspace.metadata.name), keyspace.tables
     present = {table: one for table, one in found.items() if table in declared}
-    undeclared = [table for table in found if table not in declared and not table.startswith(own_tables.PREFIX)]
+    others = found.keys() - declared.keys() - RETIRED_TABLES
+    undeclared = [table for table in others if not table.startswith(own_tables.PREFIX)]
     return [
         *(_drop(name, "MATERIALIZED VIEW", view) for view in sorted(keyspace.metadata.views)),
         *(step for table, one in present.items() for step in _drop_indexes(name, declared[table], one)),

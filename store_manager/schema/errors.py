@@ -2,7 +2,7 @@
 
 StoreError
 ├── SchemaRefused          the Models ask for a change that no statement can make
-├── ServersMustStop        a new column can damage a node while the store is in use
+├── ServersMustStop        a conversion or a new column is not safe while the store is in use
 ├── SchemaDisagreement     the nodes have different schemas
 ├── NodeAway               a node does not respond
 ├── SchemaStepFailed       a step failed, or its outcome is unknown
@@ -30,7 +30,7 @@ class SchemaRefused(StoreError):
 
 
 class ServersMustStop(StoreError):
-    """A new column can damage a node while the store is in use; it was not added."""
+    """The store may be in use, and its data need a conversion or a new column can damage a node; that was not run."""
 
     code = "SCHEMA_SERVERS_MUST_STOP"
 

@@ -169,15 +169,16 @@ def now() -> datetime:
 
 def exist(database: Database) -> bool:
     """Tell whether the keyspace has these tables, as far as the driver knows."""
-    return {model.__table_name__ for model in OWN_MODELS} <= set(_known_tables(database))
+    return {model.__table_name__ for model in OWN_MODELS} <= set(list_tables(database))
 
 
 def is_keyspace_empty(database: Database) -> bool:
     """Tell whether the keyspace has no tables but these, as far as the driver knows."""
-    return not [name for name in _known_tables(database) if not name.startswith(PREFIX)]
+    return not [name for name in list_tables(database) if not name.startswith(PREFIX)]
 
 
-def _known_tables(database: Database) -> Collection[str]:
+def list_tables(database: Database) -> Collection[str]:
+    """Return the names of all tables of the keyspace, as far as the driver knows."""
     keyspace = database.cluster.metadata.keyspaces.get(database.session.keyspace)
     return () if keyspace is None else tuple(keyspace.tables)
 
@@ -283,7 +284,7 @@ def find_migrations(database: Database) -> dict[str, SchemaMigration]:
 
     Consistency: the read level. Idempotent. Partition: (book).
     """
-    if SchemaMigration.__table_name__ not in _known_tables(database):
+    if SchemaMigration.__table_name__ not in list_tables(database):
         return {}
     return {migration.name: migration for migration in _read(database, _FIND_MIGRATIONS)}
 

@@ -1,7 +1,9 @@
-"""The migrations that ship with the store. Every other migration is an operator's own.
+"""The migrations that ship with the store, and the tables that it has retired. Other ones are an operator's own.
 
 A list is needed because a checkout keeps both kinds in `migrations/`, and an applied file can't be renamed.
 """
+
+from store_manager.models import MODELS
 
 PACKAGED: tuple[str, ...] = (
     "0001_find_by_words",
@@ -20,4 +22,8 @@ PACKAGED: tuple[str, ...] = (
     "0014_find_products_by_more_values",
     "0015_begin_the_upgrade_to_1_5",
     "0016_list_the_accounts",
+    "0017_begin_the_upgrade_to_2_0",
 )
+
+RETIRED_TABLES = frozenset({"words"}).difference(model.__table_name__ for model in MODELS)
+"""Older releases have these tables, and no Model does. Plans and backups ignore them, until the upgrade drops them."""

@@ -18,6 +18,7 @@ from store_manager.schema.own_tables import APPLIED, FAILED, STEP, HistoryEntry
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator
+    from datetime import datetime
     from pathlib import Path
 
     from store_manager.database.connections import Database
@@ -58,6 +59,7 @@ class SyncOptions:
     `allow` names what may be destroyed, `confirmed` what migrations ask to confirm, `without` the addresses of nodes
     that are known to be gone. `wait_s` limits the wait for the lock, `rows_per_s` the speed of back-fills; 0: no limit.
     `servers_stopped` promises that nothing else reads the keyspace during the sync.
+    Only a restore gives `restored_until`: when the last booking of its backup was made, or later (naive UTC).
     """
 
     allow: Collection[str] = ()
@@ -67,6 +69,7 @@ class SyncOptions:
     rows_per_s: int = 0
     migrations: Path | None = None
     servers_stopped: bool = False
+    restored_until: datetime | None = None
 
 
 @dataclass

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.models import MODELS
-from store_manager.schema import late_columns, locks, migrations, own_tables
+from store_manager.schema import conversion, late_columns, locks, migrations, own_tables
 from store_manager.schema.agreements import refresh_schema, require_agreement, require_nodes
 from store_manager.schema.comparisons import create_keyspace, plan
 from store_manager.schema.errors import SchemaRefused
@@ -79,14 +79,15 @@ def sync(
     """Bring the keyspace of the settings in line with the Models, and run the pending migrations.
 
     Several processes may do this at once: one works, the others wait for it and find nothing to do. Raises
-    SchemaRefused or ServersMustStop before anything is run if the plan has such a step, MigrationChanged,
-    MigrationInvalid, LockHeld, LockLost, MigrationFailed, ConfirmationMissing, and what `StepRunner.run` raises at the
-    first step that fails.
+    SchemaRefused or ServersMustStop before anything is run if the plan has such a step or the store has an older
+    format. Also raises MigrationChanged, MigrationInvalid, LockHeld, LockLost, MigrationFailed, ConfirmationMissing,
+    and what `StepRunner.run` raises at the first step that fails.
     """
     if database.session.keyspace != settings.cassandra_keyspace:
         raise ValueError(f"This connection is for {database.session.keyspace}, not {settings.cassandra_keyspace}")
     options = options or SyncOptions()
     known = migrations.read_all(settings, options.migrations)
+    conversion.refuse_beside_servers(database, options)
     planned = _plan(database, settings, models, options)
     recorded = own_tables.find_migrations(database)
     pending = migrations.choose_pending(known, recorded, options.confirmed)

@@ -1,4 +1,4 @@
-"""The gates of the upgrades in tests. They are open, as in every new store, unless a test closes them."""
+"""The upgrade's gate in tests. It is open, as in every new store, unless a test closes it."""
 
 from contextlib import contextmanager
 
@@ -15,71 +15,14 @@ _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WH
 
 
 @contextmanager
-def unfinished_upgrade(first=upgrades.TO_1_1):
-    """Close this gate and all newer ones in the keyspace in use. `upgrades.finish()` opens them before the end."""
-    closed = upgrades.UPGRADES[upgrades.UPGRADES.index(first) :]
-    _record(closed, APPLIED)
+def unfinished_upgrade():
+    """Close the gate in the keyspace in use: servers of the previous release may run."""
+    _set_outcome(APPLIED, upgrades.MIGRATION)
+    _forget(upgrades.FINISHED_AT, upgrades.OLDEST_RELEASE)
     try:
         yield
     finally:
-        _record(closed, NOT_NEEDED)
-
-
-def open_gates():
-    """Make the keyspace in use a store that this release has created."""
-    _record(upgrades.UPGRADES, NOT_NEEDED)
-
-
-def _record(closed, outcome):
-    for upgrade in closed:
-        get_session().execute(_SET_OUTCOME, [outcome, BOOK, upgrade.migration])
-        metadata_rows.record(upgrade.fact, "")
-    upgrades.read()
-
-
-@pytest.fixture
-def during_upgrade(database):  # noqa: ARG001
-    """Servers of version 1.0.0 may still run: all gates of the run's keyspace are closed for this test."""
-    with unfinished_upgrade():
-        yield
-
-
-@pytest.fixture
-def during_upgrade_to_1_2(database):  # noqa: ARG001
-    """Servers of version 1.1.0 may still run, but no older ones."""
-    with unfinished_upgrade(upgrades.TO_1_2):
-        yield
-
-
-@pytest.fixture
-def during_upgrade_to_1_3(database):  # noqa: ARG001
-    """Servers of version 1.2.0 may still run, but no older ones."""
-    with unfinished_upgrade(upgrades.TO_1_3):
-        yield
-
-
-@pytest.fixture
-def during_upgrade_to_1_4(database):  # noqa: ARG001
-    """Servers of version 1.3.0 may still run, but no older ones."""
-    with unfinished_upgrade(upgrades.TO_1_4):
-        yield
-
-
-@pytest.fixture
-def during_upgrade_to_1_5(database):  # noqa: ARG001
-    """Servers of version 1.4.0 may still run, but no older ones."""
-    with unfinished_upgrade(upgrades.TO_1_5):
-        yield
-
-
-@pytest.fixture(autouse=True)
-def _open_without_database(request, monkeypatch):
-    """A unit test has no database to ask. To close gates, it lets `upgrades.list_unfinished` return them."""
-    if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
-        monkeypatch.setattr(upgrades, "list_unfinished", list)
-        monkeypatch.setattr(upgrades, "read", lambda: True)
-        monkeypatch.setattr(currencies, "fix", lambda _: None)
-        monkeypatch.setattr(currencies, "read", lambda **_: None)
+        make_new()
 
 
 @contextmanager
@@ -90,4 +33,37 @@ def upgraded_at(moment, first=past_upgrades.TO_1_1):
     try:
         yield
     finally:
-        metadata_rows.record_together({upgrade.fact: "" for upgrade in passed})
+        _forget(*(upgrade.fact for upgrade in passed))
+
+
+def make_new():
+    """Make the keyspace in use a store that this release has created."""
+    _set_outcome(NOT_NEEDED, upgrades.MIGRATION, *(upgrade.migration for upgrade in past_upgrades.PAST_UPGRADES))
+    _forget(upgrades.FINISHED_AT, upgrades.OLDEST_RELEASE, *(upgrade.fact for upgrade in past_upgrades.PAST_UPGRADES))
+
+
+def _set_outcome(outcome, *migrations):
+    for migration in migrations:
+        get_session().execute(_SET_OUTCOME, [outcome, BOOK, migration])
+
+
+def _forget(*facts):
+    metadata_rows.record_together(dict.fromkeys(facts, ""))
+    upgrades.read()
+
+
+@pytest.fixture
+def during_upgrade(database):  # noqa: ARG001
+    """The gate of the run's keyspace is closed for this test."""
+    with unfinished_upgrade():
+        yield
+
+
+@pytest.fixture(autouse=True)
+def _open_without_database(request, monkeypatch):
+    """A unit test has no database to ask."""
+    if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
+        monkeypatch.setattr(upgrades, "read", lambda: True)
+        monkeypatch.setattr(upgrades, "require_servable", lambda: None)
+        monkeypatch.setattr(currencies, "fix", lambda _: None)
+        monkeypatch.setattr(currencies, "read", lambda **_: None)

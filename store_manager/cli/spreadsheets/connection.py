@@ -9,8 +9,8 @@ from store_manager import logs
 from store_manager.database import connections
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.money import decimal_places
-from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import regions
+from store_manager.services.system import upgrades
 from store_manager.services.upkeep import currency_changes
 
 if TYPE_CHECKING:
@@ -21,11 +21,11 @@ if TYPE_CHECKING:
 
 @contextmanager
 def connected(settings: Settings) -> Iterator[None]:
-    """Connect to the database, and load the state of the search and the currency."""
+    """Connect to the database, and load the currency. Raises SchemaBehind for a store of another format."""
     logs.configure("WARNING", "console")
     with closing(connections.connect(settings)) as database:
         database.prepare()
-        legacy_search.read_state()
+        upgrades.require_servable()
         currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield

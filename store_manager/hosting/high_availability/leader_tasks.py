@@ -8,10 +8,8 @@ from typing import TYPE_CHECKING
 from store_manager.database import connections
 from store_manager.maintenance.cluster import management, repair_schedule, replication
 from store_manager.maintenance.cluster.repairs import FULL_OPTIONS
-from store_manager.services.indexes import legacy_search
-from store_manager.services.system import upgrades
+from store_manager.schema import fences
 from store_manager.services.system.repair_alarms import FULL
-from store_manager.services.upkeep import finishing_upgrades
 
 if TYPE_CHECKING:
     from store_manager.maintenance.cluster.repair_schedule import Report
@@ -52,7 +50,6 @@ def repair_all(settings: Settings, report: Report) -> None:
 def maintain(settings: Settings, report: Report, have_all_upgraded: bool) -> None:  # noqa: FBT001 - a task's arguments are positional
     """Finish an upgrade that all machines have passed, and make the repair that is due."""
     with closing(connections.connect(settings)) as database:
-        if have_all_upgraded and not upgrades.read():
-            legacy_search.catch_up()
-            finishing_upgrades.finish()
+        if have_all_upgraded:
+            fences.finish_upgrade(database, settings)
         repair_schedule.repair_if_due(database, settings, report)

@@ -30,7 +30,6 @@ from store_manager.hosting.system import clock_monitor
 from store_manager.maintenance import clock_reset
 from store_manager.maintenance.backups import saving
 from store_manager.services.events import watermark
-from store_manager.services.system import upgrades
 from store_manager.utils import journald, signals
 from store_manager.utils.clock_records import read_clocks, to_moment
 
@@ -188,7 +187,6 @@ def reset_after_rollback(watch: clock_monitor.Watch, settings: Settings) -> None
             if not watch.is_armed:
                 raise _ClockWentBack
         if watch.record.set_back_from_s:
-            upgrades.read()
             clock_reset.reset_derived_data(database, to_moment(watch.record.set_back_from_s))
             with watch.changing() as record:
                 record.set_back_from_s = 0

@@ -25,11 +25,11 @@ from store_manager.hosting.network import presence
 from store_manager.hosting.node.errors import MachineStopped
 from store_manager.hosting.run import clock_guard, local_nodes
 from store_manager.maintenance.cluster import replication
+from store_manager.schema import fences
 from store_manager.schema.errors import MigrationChanged, NodeAway
-from store_manager.services.indexes import legacy_search
 from store_manager.services.samples import first_start
 from store_manager.services.shop import regions
-from store_manager.services.upkeep import currency_changes, finishing_upgrades
+from store_manager.services.upkeep import currency_changes
 from store_manager.settings import trials
 from store_manager.settings.replication import replication_warnings
 from store_manager.utils import journald
@@ -107,7 +107,7 @@ class Deployment(ABC):
         """Put the sample data into a new store, or say how to do that."""
 
     @abstractmethod
-    def finish_upgrade(self) -> None:
+    def finish_upgrade(self, database: Database, settings: Settings) -> None:
         """Finish the unfinished upgrade, or leave it to the one who knows that no older server runs."""
 
     def prepare_to_serve(self, settings: Settings) -> None:  # noqa: B027
@@ -143,9 +143,9 @@ class ExternalCluster(Deployment):
         """Load nothing, because the keyspace may be meant for a real shop."""
         console.print("The store is empty. `store-manager sample` loads sample data.")
 
-    def finish_upgrade(self) -> None:
+    def finish_upgrade(self, database: Database, settings: Settings) -> None:  # noqa: ARG002
         """Remind the operator."""
-        console.print(finishing_upgrades.REMINDER)
+        console.print(fences.REMINDER)
 
 
 class LocalNodes(Deployment):
@@ -214,11 +214,10 @@ class LocalNodes(Deployment):
             for line in first_start.load(regions.currency_of(settings)):
                 report(f"Sample: {line}")
 
-    def finish_upgrade(self) -> None:
+    def finish_upgrade(self, database: Database, settings: Settings) -> None:
         """Finish it now, unless other machines share the data. Their leader finishes it when all have upgraded."""
         if self.is_only_server():
-            legacy_search.catch_up()
-            finishing_upgrades.finish()
+            fences.finish_upgrade(database, settings)
 
     def prepare_to_serve(self, settings: Settings) -> None:
         """Note that a managed installation has data here. A trial says that it is one."""

@@ -200,7 +200,7 @@ def sync_schema(deployment: Deployment, settings: Settings, confirmed: tuple[str
             if step.advice and step.has_values is not False:
                 click.echo(" ".join([f"No Model declares {step.destroys}.", *step.advice]), err=True)
         if not upgrades.read():
-            deployment.finish_upgrade()
+            deployment.finish_upgrade(database, settings)
 
 
 def _summarizing(report: Callable[[str], None]) -> Callable[[SyncProgress], None]:

@@ -24,7 +24,7 @@ from store_manager.maintenance.audit.claims import PRODUCTS, USERS
 from store_manager.maintenance.backups.cost_adjustments import RecentAdjustments
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.maintenance.backups.purchasing import CopiedConsignments
-from store_manager.maintenance.backups.tables import ADDITIONS, NEW_INDEXES, NEW_MIGRATIONS, Additions
+from store_manager.maintenance.backups.tables import NEW_INDEXES, NEW_MIGRATIONS
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ResourceState
 from store_manager.models.order_money import Entry
@@ -106,8 +106,7 @@ class StoreCopy:
         for table in self._tables:
             if table not in (*first, *NEW_INDEXES):
                 self._copy_table(table)
-        for additions in ADDITIONS:
-            self._copy_additions(additions)
+        self._copy_additions()
         self._writer.manifest.recent_orders = list(map(str, self._recent))
 
     def list_open_shifts(self) -> dict[str, int]:
@@ -120,19 +119,15 @@ class StoreCopy:
             self._add(table, key, rows)
             self._on_progress(table, done := done + len(rows))
 
-    def _copy_additions(self, additions: Additions) -> None:
-        """Add what the release before an upgrade refuses, if that upgrade is finished.
+    def _copy_additions(self) -> None:
+        """Add what the previous release refuses, if the upgrade is finished.
 
         This comes last: if the gate is still closed now, the copy has read nothing that waits for it.
         """
-        migrations = [row for row in self._new_migrations if row.values["name"] in additions.migrations]
-        if not migrations:
-            return
-        retry_until_response(upgrades.read)
-        if additions.upgrade.is_finished():
-            self._writer.add("schema_migrations", (BOOK,), migrations)
-            self._note_migrations(BOOK, migrations)
-            for table in sorted(self._tables.keys() & additions.indexes):
+        if self._new_migrations and retry_until_response(upgrades.read):
+            self._writer.add("schema_migrations", (BOOK,), self._new_migrations)
+            self._note_migrations(BOOK, self._new_migrations)
+            for table in sorted(self._tables.keys() & NEW_INDEXES):
                 self._copy_table(table)
 
     def _copy_again(self, table: str, *key: Any) -> list[RowCopy]:

@@ -14,8 +14,6 @@ from store_manager.database import connections
 from store_manager.maintenance.backups import encryption, fetching, generations, restoring, saving
 from store_manager.maintenance.backups.errors import SecretKeyUnusable
 from store_manager.maintenance.backups.files import OpenBackup
-from store_manager.services.system import upgrades
-from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load, trials
 from store_manager.utils import prompts
 from store_manager.utils.progress import showing_rows
@@ -45,8 +43,6 @@ def restore(
             hosts = ", ".join(settings.cassandra_hosts)
             click.confirm(f"Restore it into keyspace {settings.cassandra_keyspace} on {hosts}?", abort=True)
         carry_out(planned, settings, confirm, skip, keep_keys=keep_keys)
-        if upgrades.list_unfinished():
-            click.echo(finishing_upgrades.REMINDER)
 
 
 def fetch(

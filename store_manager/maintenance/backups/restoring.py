@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
@@ -26,14 +26,14 @@ from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.backups import files, rolling_forward, tables, undeclared_data
 from store_manager.maintenance.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
-from store_manager.schema import migrations, syncs
+from store_manager.schema import fences, migrations, syncs
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.events import watermark
-from store_manager.services.indexes import legacy_search
-from store_manager.services.system import backup_records, restores, upgrades
+from store_manager.services.system import backup_records, restores
 from store_manager.services.system.backup_records import RESTORING
 from store_manager.services.till_records import uploads
+from store_manager.utils.clock_records import to_moment
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator
@@ -48,6 +48,9 @@ MAX_BATCH_BYTES = 16_000
 
 PARALLEL_BATCHES = 32
 """About 0.5 MB are on their way. A node with 512 MB of heap accepts 12 MB from one client before it pushes back."""
+
+BOOKINGS = ("orders", "stocks")
+"""The tables whose rows are judged by the release that has written them."""
 
 
 @dataclass(frozen=True)
@@ -76,6 +79,7 @@ class Restore:
         self._database, self._settings, self.backup = database, settings, backup
         self._servers_stopped = servers_stopped
         self._tables = tables.list_copiers()
+        self._last_booking_us = 0
         self.manifest = files.verify(backup)
         if self.manifest.previous:
             raise BackupInvalid(f"{backup} is an increment, and was not merged with the backups that it needs")
@@ -85,8 +89,9 @@ class Restore:
     def run(
         self, on_progress: Callable[[str, int], object], *, keep_keys: bool = False, confirmed: Collection[str] = ()
     ) -> Restored:
-        """Create the tables, write the rows, run later migrations, roll forward, and audit."""
-        options = SyncOptions(confirmed=confirmed, servers_stopped=self._servers_stopped)
+        """Create the tables, write the rows, run later migrations, finish the upgrade, roll forward, and audit."""
+        began_at = datetime.fromisoformat(self.manifest.began_at)
+        options = SyncOptions(confirmed=confirmed, servers_stopped=self._servers_stopped, restored_until=began_at)
         on_progress("tables", 0)
         self._require_empty()  # the operator may have taken long to answer
         # Empty tables too: a tombstone would hide a restored row. The table with the mark comes last.
@@ -96,9 +101,9 @@ class Restore:
         metadata_rows.record(RESTORING, self.manifest.began_at)
         self._write_rows(on_progress)
         on_progress("migrations", 0)
+        options = replace(options, restored_until=max(began_at, to_moment(self._last_booking_us / 1_000_000)))
         syncs.sync(self._database, self._settings, options=options)
-        legacy_search.read_state()
-        upgrades.read()
+        fences.finish_upgrade(self._database, self._settings, options)
         on_progress("recent changes", 0)
         with callers.as_service():
             rolling_forward.outdate_sums(self.manifest.sold_at, self.manifest.booked_at)
@@ -109,7 +114,6 @@ class Restore:
             members = [member for member in staff.list_all() if member.has_pin]
             if not keep_keys:
                 staff.clear_secrets()
-        began_at = datetime.fromisoformat(self.manifest.began_at)
         if (latest := max(began_at, watermark.find_time() or began_at)) > clocks.now() + clocks.USUAL_SKEW:
             clock_reset.reset_derived_data(self._database, latest)
         wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
@@ -198,6 +202,8 @@ class Restore:
         for table, values, written_us, expires_s in self._read_rows(plain):
             if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):
                 continue
+            if table in BOOKINGS:
+                self._last_booking_us = max(self._last_booking_us, written_us)
             # If this clock is behind, a write time in its future would hide the store's next writes.
             times = min(written_us, (now_s - 1) * 1_000_000), expires_s - now_s if expires_s else 0
             row_bytes = len(orjson.dumps(values))

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.dao.table_copies import TableCopier
 from store_manager.models import MODELS, BackupChain, Lease, PlannedChange, Repair
 from store_manager.schema.own_tables import SchemaMigration
+from store_manager.schema.packaged import PACKAGED, RETIRED_TABLES
 from store_manager.schema.tables import declared_tables
-from store_manager.services.system.upgrades import TO_1_4, TO_1_5, Upgrade
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
@@ -24,32 +24,13 @@ MAINTENANCE = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrat
 LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange)
 """These describe the cluster, its servers and their running calls, not the store."""
 
+NEW_MIGRATIONS = frozenset(PACKAGED[PACKAGED.index(upgrades.MIGRATION) :])
+NEW_INDEXES: frozenset[str] = frozenset()
+"""The migrations of this release, and the index tables that they fill.
 
-@dataclass(frozen=True)
-class Additions:
-    """The migrations of a release, and the index tables that they fill.
-
-    The release before it refuses a backup that has them, so a backup leaves them out until the upgrade is finished.
-    A restore then runs the migrations again. All other new tables and columns stay empty while the gate is closed.
-    """
-
-    upgrade: Upgrade
-    migrations: tuple[str, ...]
-    indexes: tuple[str, ...] = ()
-
-
-ADDITIONS = (
-    Additions(
-        TO_1_4,
-        migrations=(TO_1_4.migration, "0014_find_products_by_more_values"),
-        indexes=("category_names", "product_lookups"),
-    ),
-    Additions(TO_1_5, migrations=(TO_1_5.migration, "0016_list_the_accounts"), indexes=("account_listing",)),
-)
-"""Oldest first."""
-
-NEW_MIGRATIONS = frozenset(name for additions in ADDITIONS for name in additions.migrations)
-NEW_INDEXES = frozenset(table for additions in ADDITIONS for table in additions.indexes)
+The previous release refuses a backup that has them, so a backup leaves them out until the upgrade is finished.
+A restore then runs the migrations again. All other new tables and columns stay empty while the gate is closed.
+"""
 
 
 def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableCopier]:
@@ -64,6 +45,7 @@ def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableC
 
 
 def list_present(database: Database) -> dict[str, set[str]]:
-    """Return the columns of each table in the keyspace. Before an upgrade, the Models declare more."""
+    """Return the columns of each table in the keyspace that is not retired. Before an upgrade, Models declare more."""
     keyspace = database.cluster.metadata.keyspaces.get(database.session.keyspace)
-    return {name: set(table.columns) for name, table in keyspace.tables.items()} if keyspace else {}
+    found = keyspace.tables if keyspace else {}
+    return {name: set(table.columns) for name, table in found.items() if name not in RETIRED_TABLES}

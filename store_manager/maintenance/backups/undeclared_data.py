@@ -11,6 +11,7 @@ import orjson
 from cassandra.cqlengine import columns
 
 from store_manager.maintenance.backups import files
+from store_manager.schema.packaged import RETIRED_TABLES
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
 
 def find(path: files.Source, manifest: files.Manifest, tables: Mapping[str, TableCopier]) -> set[str]:
     """Return the names of the tables, columns and fields of user types that have values, and no declaration."""
-    found = {f"table:{table}" for table in manifest.columns if table not in tables}
+    found = {f"table:{table}" for table in manifest.columns.keys() - tables.keys() - RETIRED_TABLES}
     known = {table: tables[table] for table in manifest.columns if table in tables}
     for table, copier in known.items():
         found |= {f"column:{table}.{name}" for name in manifest.columns[table] if name not in copier.columns}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import takewhile
 
 from store_manager.dao import metadata as metadata_rows
 
@@ -39,3 +40,12 @@ PAST_UPGRADES = (
     TO_1_5 := PastUpgrade("0015_begin_the_upgrade_to_1_5", "upgrade_from_1_4_finished"),
 )
 """Oldest first."""
+
+
+def list_unrecorded() -> list[PastUpgrade]:
+    """Return the upgrades that the store has not passed, oldest first. Unless there is none, it has an older format."""
+    return list(takewhile(_is_unrecorded, reversed(PAST_UPGRADES)))[::-1]
+
+
+def _is_unrecorded(upgrade: PastUpgrade) -> bool:
+    return not (metadata_rows.find(upgrade.fact) or metadata_rows.was_created_after(upgrade.migration))

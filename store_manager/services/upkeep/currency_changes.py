@@ -25,7 +25,6 @@ from store_manager.services.orders import queries
 from store_manager.services.shop import currencies, shop
 from store_manager.services.shop.currencies import CurrencyState, State
 from store_manager.services.stock import balances
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -64,8 +63,7 @@ def prepare(settings: Settings) -> None:
 def choose(currency: str, settings: Shop) -> None:
     """Give the store this currency. Idempotent.
 
-    Raises `Conflict` if a price exists, `RequestInvalid` if an amount of the settings is none in this
-    currency, and `UpgradeUnfinished`.
+    Raises `Conflict` if a price exists, and `RequestInvalid` if an amount of the settings is none in this currency.
     """
     for _ in conditional.attempts():
         state = _read_finished()
@@ -82,7 +80,6 @@ def choose(currency: str, settings: Shop) -> None:
         for name, amount in settings.list_amounts():
             if (amount or 0) % minor_unit(currency):
                 raise field_error("currency", f"does not fit the amount {amount} in the shop's {name}")
-        upgrades.TO_1_1.require_finished("A choice of the currency")
         currencies.advance(state, State(currency, CurrencyState.CHANGING))
     raise _contended_error()
 
@@ -126,14 +123,6 @@ def _read_finished(first: str = "") -> State:
             convert_samples()
             metadata_rows.record(CURRENCY, state.currency)
             state = currencies.advance(state, State(state.currency, CurrencyState.OPEN))
-        elif (
-            state.stage == CurrencyState.OPEN
-            and not upgrades.TO_1_1.is_finished()
-            and (used := metadata_rows.find(CURRENCY) or "") not in ("", state.currency)
-        ):
-            state = currencies.advance(
-                state, State(used, CurrencyState.OPEN)
-            )  # a server of version 1.0.0 has changed it
         else:
             return state
     raise _contended_error()

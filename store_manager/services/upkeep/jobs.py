@@ -15,7 +15,7 @@ from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.catalogue import supplier_names
 from store_manager.services.events import deliveries, watermark
-from store_manager.services.indexes import legacy_search, sales_sums, sales_totals
+from store_manager.services.indexes import sales_sums, sales_totals
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.orders import address_expiry
@@ -60,7 +60,6 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
         Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed", jitter=0.3),
         Job("sales-sums", _SalesSums(settings).catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
-        Job("former-words", legacy_search.catch_up, legacy_search.INTERVAL_S, "words_not_copied", "words_not_copied"),
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),

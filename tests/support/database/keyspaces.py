@@ -19,7 +19,7 @@ from store_manager.models import MODELS
 from store_manager.services.indexes import busy_days
 from store_manager.services.shop import currencies
 from store_manager.services.stock import balances
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades, upgrades
 from store_manager.utils import parallel
 from tests.support.database import kept_node
 from tests.support.database.cassandra_fixtures import sync_new_keyspace
@@ -131,10 +131,10 @@ def reset(database: Database) -> None:
 
 
 def _finish_upgrades() -> None:
-    if not upgrades.read():  # a test has applied migrations
-        from tests.support.upgrades import open_gates  # noqa: PLC0415 - pytest has to load its plugins first
+    if not upgrades.read() or past_upgrades.list_unrecorded():  # a test has applied migrations
+        from tests.support.upgrades import make_new  # noqa: PLC0415 - pytest has to load its plugins first
 
-        open_gates()
+        make_new()
 
 
 def finish_background_work() -> None:

@@ -331,7 +331,8 @@ def test_the_version_is_stated_once_and_shown_everywhere(store_app: Flask) -> No
     swagger: Any = store_app.test_client().get("/swagger.json").json
     assert swagger["info"]["version"] == __version__
     assert CliRunner().invoke(main, ["--version"]).output.endswith(f" {__version__}\n")
-    assert f"\n## [{__version__}] - " in read("CHANGELOG.md")
+    heading = "[Unreleased]\n" if ".dev" in __version__ else f"[{__version__}] - "
+    assert f"\n## {heading}" in read("CHANGELOG.md")
     assert "version" not in tomllib.loads(read("pyproject.toml"))["project"]
 
 

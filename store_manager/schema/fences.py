@@ -1,0 +1,62 @@
+"""Keeps the servers of older releases away from a store, and finishes its upgrade.
+
+Servers up to version 1.5.0 do not look at the store's version. But they prepare statements for the table `words` when
+they start, and are ready only while it exists. So dropping it fences them off. Later servers obey the oldest release
+that `store_manager.services.system.upgrades` records.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.schema import former_products, locks, own_tables
+from store_manager.schema.agreements import refresh_schema
+from store_manager.schema.packaged import RETIRED_TABLES
+from store_manager.schema.runner import StepRunner, SyncOptions
+from store_manager.schema.steps import Step
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from datetime import datetime
+
+    from store_manager.database.connections import Database
+    from store_manager.settings import Settings
+
+PURPOSE = "finishing the upgrade"
+"""For what the lock is held, as others see it."""
+
+REMINDER = (
+    "The upgrade is not finished, so you can still roll back. Once all servers run this version, run "
+    "`store-manager audit --finish-upgrade`."
+)
+
+
+def fence_off(runner: StepRunner) -> None:
+    """Drop the tables that only older releases use. Idempotent; raises as `StepRunner.run` does."""
+    refresh_schema(runner.database)
+    keyspace = runner.settings.cassandra_keyspace
+    for table in sorted(RETIRED_TABLES.intersection(own_tables.list_tables(runner.database))):
+        cql = f"DROP TABLE IF EXISTS {keyspace}.{table}"
+        runner.run(Step(f"drop table {table}", cql, "only older releases use it", destroys=f"table:{table}"))
+
+
+def choose_finish_time(options: SyncOptions) -> datetime:
+    """Return from when on no older server has written (naive UTC). A restore may run on a clock that is behind."""
+    now = clocks.now()
+    return max(now, options.restored_until or now)
+
+
+def finish_upgrade(database: Database, settings: Settings, options: SyncOptions | None = None) -> None:
+    """Fence the previous release off, and then open the gate. After a crash, the next call does the rest.
+
+    It needs every node. Raises SchemaBehind if the store has an older format, LockHeld, and as `fence_off` does.
+    """
+    upgrades.require_servable()
+    if upgrades.is_finished():
+        return
+    options = options or SyncOptions()
+    with locks.hold(database, PURPOSE, lease_s=settings.schema_lease_s, wait_s=options.wait_s) as lease:
+        fence_off(StepRunner(database, settings, lease, options, lambda _progress: None))
+    former_products.delete_typed_forms()
+    upgrades.record_finish(choose_finish_time(options))
