@@ -47,7 +47,7 @@ def _check(name: str, role: str, known_roles: Collection[str]) -> str:
 
 
 def _read_limit(named: tuple[str, ...]) -> set[str]:
-    """Return the codes of the locations to which a key is limited. Raises BadParameter and `UpgradeUnfinished`."""
+    """Return the codes of the locations to which a key is limited. Raises BadParameter."""
     try:
         return locations.resolve_limit(named)
     except RequestInvalid as error:
@@ -83,7 +83,6 @@ def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
     settings = load()
     name = _check(name, role, roles.of_keys(roles_of(settings)))
     with _connected(settings):
-        roles.require_available(role, roles_of(settings))
         new = access_keys.create(name, role, days, _read_limit(named))
     click.echo(
         f"{name} has access as {_describe_access(new.key)} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True

@@ -23,7 +23,7 @@ from store_manager.models.locations import ALL
 from store_manager.services.access import callers, web_shop_rights
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, is_web_shop, of_keys
 from store_manager.services.shop import locations, promotions
-from store_manager.services.system import alarms, upgrades
+from store_manager.services.system import alarms
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -170,10 +170,8 @@ def require_grantable(role: str, *, to_program: bool = False) -> None:
 def read_limit(named: Collection[str] | None) -> set[str]:
     """Return the locations to which a request limits somebody; none means all. Raises unless the caller has them."""
     limit = {locations.resolve(text, "locations", allows_closed=True) for text in named or ()}
-    if limit:
-        upgrades.TO_1_1.require_finished("A limit to locations")
-        if callers.caller() is None:
-            raise field_error("locations", "must be empty for the first key, which has to manage all others")
+    if limit and callers.caller() is None:
+        raise field_error("locations", "must be empty for the first key, which has to manage all others")
     _require_within_own_limit(limit)
     return limit
 

@@ -22,7 +22,6 @@ from store_manager.services.customers.users import USERS
 from store_manager.services.events import feed
 from store_manager.services.orders import lifecycle, web_shops
 from store_manager.services.requests.paging import Page
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -37,8 +36,7 @@ PURCHASING_FIELDS = ("supplier", "supplier_sku", "pack_size", "low_stock_at", "r
 def confine(operation: str, body: Input | None, arguments: dict[str, Any], *, writes: bool) -> Iterator[None]:
     """Surround an operation of a web shop. `arguments` are those that were read from the request.
 
-    Raises `OperationNotAllowed`, `OrderNotFound`, `UserNotFound`, `ReferenceInvalid`, `RequestInvalid` and
-    `UpgradeUnfinished`.
+    Raises `OperationNotAllowed`, `OrderNotFound`, `UserNotFound`, `ReferenceInvalid` and `RequestInvalid`.
     """
     given = arguments.get("body") or {}
     named = [*request.args, *(_list_given_fields(body.model, given) if body else ())]
@@ -48,8 +46,6 @@ def confine(operation: str, body: Input | None, arguments: dict[str, Any], *, wr
         raise _not_allowed_error("send `Till-Records`")
     if (method := given.get("payment_method")) and web_shops.is_counter_method(method):
         raise _not_allowed_error(f"take a payment by {method}")
-    if writes:  # the key may be older than the role, if `STORE_ROLES` once had this name
-        upgrades.TO_1_5.require_finished(f"A change by the role {WEBSHOP}")
     _require_owned(arguments, given, serial=writes)
     if missing := [name for name in REQUIRED.get(operation, ()) if name not in named]:
         raise field_error(missing[0], f"is required for the role {WEBSHOP}")

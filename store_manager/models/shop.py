@@ -39,7 +39,7 @@ class _SharedPart(columns.UserDefinedType):
 
 
 class _ListOrNull(columns.List):
-    """A list that is null without items. Version 1.4.0 restores no backup with an empty list in an unknown field."""
+    """A list that is stored as null if it has no items."""
 
     def __init__(self, value_type: columns.Text | columns.UserDefinedType) -> None:
         super().__init__(value_type, default=None)

@@ -9,7 +9,6 @@ from store_manager.controllers.batches.batches import BATCH_ANSWERS, ns, run_bat
 from store_manager.controllers.catalogue.product_fields import DETAILS as PRODUCT_DETAILS
 from store_manager.controllers.purchasing import consignment_fields as shared
 from store_manager.controllers.shop.location_fields import LocationField
-from store_manager.errors import UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import CostField, FlagField, TextField, UnitCostField, WholeField
 from store_manager.http.operations import StoreResource, endpoint
@@ -119,7 +118,6 @@ class SupplierBatches(StoreResource):
         body=SUPPLIER_BATCH,
         query=PREVIEW_QUERY,
         needs=MANAGER,
-        refuses=(UpgradeUnfinished,),
     )
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 suppliers and offers.
@@ -142,7 +140,6 @@ class PurchaseBatches(StoreResource):
         body=PURCHASE_BATCH,
         query=PREVIEW_QUERY,
         needs=MANAGER,
-        refuses=(UpgradeUnfinished,),
     )
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Import up to 100 purchase orders from another program.

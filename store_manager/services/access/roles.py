@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 
 from store_manager.errors import SettingError
 from store_manager.services.access import web_shop_rights
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -49,12 +48,6 @@ def of_keys(roles: Mapping[str, frozenset[str]]) -> dict[str, frozenset[str]]:
 def is_web_shop(role: str, roles: Mapping[str, frozenset[str]]) -> bool:
     """Tell whether a key's role is the built-in `webshop`, and not one that `STORE_ROLES` has named so."""
     return role == WEBSHOP and WEBSHOP not in roles
-
-
-def require_available(role: str, roles: Mapping[str, frozenset[str]]) -> None:
-    """Raise `UpgradeUnfinished` for a key's role that older servers do not know."""
-    if is_web_shop(role, roles):
-        upgrades.TO_1_5.require_finished(f"A key with the role {WEBSHOP}")
 
 
 def resolve(needs: Mapping[str, str], own: Iterable[str] = ()) -> dict[str, frozenset[str]]:

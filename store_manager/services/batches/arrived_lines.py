@@ -27,7 +27,6 @@ from store_manager.services.purchasing import cost_corrections, purchases, settl
 from store_manager.services.stock import balances, cost_adjustments
 from store_manager.services.stock.flows import undo_id_of
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -130,8 +129,6 @@ class ArrivedKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find each delivery, and compare its cost."""
-        if lines:
-            upgrades.TO_1_3.require_finished("The correction of a cost")
         receipts = Receipts()
         for line, product in zip(lines, find_products(lines), strict=True):
             try:

@@ -19,7 +19,6 @@ from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.money import methods, opening_balances
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.money.opening_balances import Opening
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -100,7 +99,6 @@ class GiftCardKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find which balances are new, and which codes collide."""
-        upgrades.TO_1_1.require_finished("An opening balance")
         for line in lines:
             opening = _read_gift_card(line.given)
             line.after = {"card_id": str(opening.card_id), "balance": opening.amount}

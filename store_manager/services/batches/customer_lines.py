@@ -15,7 +15,6 @@ from store_manager.services.customers import erasures, users
 from store_manager.services.money import accounts
 from store_manager.services.orders import queries
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
@@ -143,7 +142,6 @@ class CustomerKind(ResourceKind["User"]):
         super().plan(lines)
         with_terms = [line for line in lines if line.problem is None and AccountTerms.of(line.given).is_given]
         if with_terms:
-            upgrades.TO_1_2.require_finished("A customer account")
             locations.require_everywhere()
         for line in with_terms:
             _plan_terms(line)

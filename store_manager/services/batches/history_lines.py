@@ -9,7 +9,6 @@ from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastItem, PastSale
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -36,8 +35,6 @@ class HistoryKind(Kind):
     def plan(self, lines: list[Line]) -> None:
         """Compare each sale with the one that is stored under its number."""
         sales = [read_sale(line.given) for line in lines]
-        if any(sale.location for sale in sales):  # an older server would not find such a sale, and import it again
-            upgrades.TO_1_2.require_finished("A past sale with a location")
         found = imported_sales.find_products(sales)
         for line, sale in zip(lines, sales, strict=True):
             order_id, stored = imported_sales.find(sale)

@@ -25,7 +25,6 @@ from store_manager.services.catalogue import copies, low_stock, rules
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.indexes import change_log
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 from store_manager.services.unique_values import creation, locks
 
 if TYPE_CHECKING:
@@ -53,8 +52,7 @@ class _Claimed(NamedTuple):
 
 def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
     """Create the products of these planned lines, and note their outcomes. Return the lines to do one by one."""
-    # A server of 1.0.0 that resumes a batch would activate a draft that only one replica has.
-    if not (lines and upgrades.TO_1_1.is_finished() and draft_rows.are_possible()):
+    if not (lines and draft_rows.are_possible()):
         return lines
     claimed: dict[int, _Claimed] = {}
 

@@ -52,7 +52,6 @@ from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.purchasing.steps import Item, count_line_units
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -184,7 +183,6 @@ class PurchaseKind(_OrderKind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find the suppliers and the products, and compare each order with the one that has its number."""
-        upgrades.TO_1_1.require_finished("A purchase order")
         purchase_items.find_products(lines)
         given_orders = [GivenPurchase.of(line.given) for line in lines]
         stored = _find_imported(given.number for given in given_orders)
@@ -275,8 +273,6 @@ def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
 def _require_valid_free_units(items: Sequence[GivenItem]) -> None:
     if any(item.free > item.received for item in items):
         raise field_error("free", "must be at most `received`")
-    if any(item.free for item in items):
-        upgrades.TO_1_2.require_finished("An arrival of free goods")
 
 
 def _require_costs(items: Sequence[GivenItem]) -> None:

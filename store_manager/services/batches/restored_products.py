@@ -10,7 +10,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import product_lookups as product_lookup_rows
-from store_manager.errors import OperationNotAllowed, UpgradeUnfinished
+from store_manager.errors import OperationNotAllowed
 from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.products import FIXED
@@ -19,7 +19,6 @@ from store_manager.services.batches.resources import changed_since_error, has_va
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 from store_manager.services.unique_values import lookups
 from store_manager.utils import parallel
@@ -74,9 +73,7 @@ def plan(line: Line, product: Product) -> None:
     )
     try:
         locations.require_everywhere()
-        # A server of 1.3.0 could not resume or undo the line.
-        upgrades.TO_1_4.require_finished("Restoring a retired product by an import")
-    except (OperationNotAllowed, UpgradeUnfinished) as error:
+    except OperationNotAllowed as error:
         line.note_error(error)
     if taken := lookups.find_taken(products.PRODUCTS, [product.replace(**line.after)])[0]:
         line.note_error(taken)

@@ -14,7 +14,6 @@ from store_manager.services.batches.kinds import Kind, find_products
 from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
@@ -47,11 +46,10 @@ class RetirementKind(Kind):
     """Retirements of products."""
 
     def plan(self, lines: list[Line]) -> None:
-        """Find the products to retire. Raises `UpgradeUnfinished`."""
+        """Find the products to retire."""
         if not lines:
             return
         locations.require_everywhere()
-        upgrades.TO_1_1.require_finished("Retiring by a batch")  # a server of 1.0.0 could not resume or undo it
         for line, product in zip(lines, find_products(lines), strict=True):
             retirement = _Retirement.of(line.given)
             if not retirement.retired or retirement.has_other_values:

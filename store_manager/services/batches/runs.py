@@ -72,7 +72,6 @@ from store_manager.services.batches.supplier_lines import SupplierOrOfferKind
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections import Counter
@@ -252,8 +251,6 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     if is_new:
         head.batch_id, head.created_at = key.resource_id if key else uuid4(), clocks.now()
         head.created_by = callers.caller_name()
-    elif upgrades.list_unfinished():
-        upgrades.read()  # the first call may have seen the gate open, and left what only such a call can finish
     kind.plan([line for line in todo if not line.was_tried])
     _refuse_problems(todo)
     if not records.begin(batch, todo, is_new=is_new):

@@ -47,7 +47,6 @@ from store_manager.services.stock.flows import (
     without_undone,
 )
 from store_manager.services.stock.operations import Operation
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -296,7 +295,6 @@ def _build_adjustment(product_id: UUID, adjustment: Adjustment, operation_id: UU
     operation = Operation(Action.ADJUST, operation_id, adjustment.delta, reason=adjustment.reason)
     is_removed_by_correction = adjustment.delta < 0 and adjustment.reason == MovementReason.CORRECTION
     if is_removed_by_correction and adjustment.unit_cost is not None:
-        upgrades.TO_1_3.require_finished("A return without a purchase order")  # 1.2.0 would undo it as a loss
         value = moving_average.at_unit_cost(products.get(product_id), -adjustment.delta, adjustment.unit_cost)
         return replace(operation, value=value, flow=Flow.SUPPLIER_RETURNS)
     operation = replace(operation, unit_cost=adjustment.unit_cost)
@@ -419,7 +417,6 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     the stock was counted later, and that count was not undone        Conflict
     the line is a count on which a later movement relies              Conflict
     the line removed units, and the batch as a whole can't be undone  Conflict
-    the undo brings back a shortage, and 1.3.0 may still run          UpgradeUnfinished
     the line added units too long ago to replay their cost            TooLateToCorrect
     otherwise                                                         an adjustment by the opposite units
 
@@ -432,7 +429,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         return _NoUndo.NOTHING_MOVED
     movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
     movement_id = _movement_id_of(batch, line)
-    former_undo_id = batch.operation_id_of(line, UNDO_REASON)  # of version 0.1.0
+    former_undo_id = batch.operation_id_of(line, UNDO_REASON)  # the id of an undo that version 0.1.0 has stored
     earlier_undo = _find_movement(movements, undo_id_of(movement_id), former_undo_id)
     cost_adjustments.propagate(stock.place, earlier_undo)  # a crash may have interrupted that undo
     original = _find_movement(movements, movement_id) if earlier_undo is None else None
@@ -515,9 +512,6 @@ def _require_units_for_whole_batch(
 
 def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settled: shortages.Settled) -> Operation:
     """Return the adjustment that reverses a movement. It may bring back the shortage that the batch has `settled`."""
-    brings_back_shortage = settled.units > 0 and original.delta > stock.available
-    if brings_back_shortage:
-        upgrades.TO_1_4.require_finished("An undo that brings back a shortage")
     is_supplier_return = Flow.SUPPLIER_RETURNS in original.flows
     return Operation(
         Action.ADJUST,
@@ -538,19 +532,12 @@ def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settl
 
 
 def _with_undo_value(stock: Stock, opposite: Operation, original: MovementColumns) -> Operation:
-    """Add to an undo what it does to the value of its stock. Raises if added units are too old to be replayed.
-
-    the original movement                                          the undo
-    added no units                                                 reverses its flows
-    added units of a known value, and the upgrade to 1.3 is done   reverses its flows
-    added units, otherwise                                         is planned as older servers need it
-    """
-    if original.delta <= 0:
-        return undoing.plan_reversal(stock, opposite, original)
-    cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
-    if upgrades.TO_1_3.is_finished() and original.moved_value is not None:
-        return undoing.plan_reversal(stock, opposite, original)
-    return undoing.plan(stock, opposite)
+    """Add to an undo what it does to the value of its stock. Raises if added units are too old to be replayed."""
+    if original.delta > 0:
+        cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
+        if original.moved_value is None:  # units of an unknown value have no flows to reverse
+            return opposite
+    return undoing.plan_reversal(stock, opposite, original)
 
 
 def _contended_error() -> Contended:

@@ -23,7 +23,6 @@ from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.purchasing import queries
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -94,8 +93,7 @@ class SupplierOrOfferKind(RoutedKind):
         super().__init__(_is_offer, OfferKind(), otherwise=SupplierKind())
 
     def plan(self, lines: list[Line]) -> None:
-        """Plan the offers, and then the suppliers. Raises `UpgradeUnfinished` and `OperationNotAllowed`."""
-        upgrades.TO_1_1.require_finished("A supplier")
+        """Plan the offers, and then the suppliers. Raises `OperationNotAllowed`."""
         locations.require_everywhere()
         super().plan(lines)
 

@@ -34,7 +34,6 @@ from store_manager.services.samples import first_start, offers, supply
 from store_manager.services.samples.catalogue import CUSTOMERS, PACK, PACK_BASE, Article, list_articles
 from store_manager.services.shop import presets, shop
 from store_manager.services.stock import balances
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -96,12 +95,8 @@ class PlannedSale(NamedTuple):
 def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator[str]:
     """Create the sample shop, and yield a line after each step. A chain has two more shops.
 
-    Raises `Conflict` in a store that has its own data, and for a chain `UpgradeUnfinished`.
+    Raises `Conflict` in a store that has its own data.
     """
-    if is_chain:
-        upgrades.TO_1_1.require_finished("A sample chain")
-    allows_offers_and_purchases = upgrades.TO_1_1.is_finished()
-    allows_packs_and_accounts = upgrades.TO_1_2.is_finished()
     yield _set_up_shop(currency)
     opened_at = clocks.now() - timedelta(days=DAYS + 1)  # the stock is counted before the first sale
     _prepare_electronics(currency)
@@ -113,30 +108,27 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     for start in range(0, len(articles), AT_ONCE):
         loads = (partial(_load_article, one, sold, currency, opened_at) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
-    if allows_packs_and_accounts:
-        pack = Article(PACK | {"pack_of": found[PACK_BASE].product_id}, None)
-        found[PACK["sku"]] = _load_article(pack, sold, currency, opened_at)
+    pack = Article(PACK | {"pack_of": found[PACK_BASE].product_id}, None)
+    found[PACK["sku"]] = _load_article(pack, sold, currency, opened_at)
     yield f"catalogue of {len(found) + len(PRODUCTS)} products"
     customers = [first_start.load_user(values)[0].user_id for values in CUSTOMERS]
     yield f"{len(customers) + 1} customers"
     now = clocks.now()
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
-    if allows_offers_and_purchases and not _has_own_data(found):
+    if not _has_own_data(found):
         yield offers.switch_on(found, currency, opened_at)
-        if allows_packs_and_accounts:
-            accounts.set_terms(customers[-1], TRADE_LIMIT)
-            users.change(customers[-1], dict(TRADE_ADDRESS), None)
-            yield f"an account for {CUSTOMERS[-1]['name']}"
-        yield from offers.add_tiers(found, (customers[3], customers[-1]), now)
+        accounts.set_terms(customers[-1], TRADE_LIMIT)
+        users.change(customers[-1], dict(TRADE_ADDRESS), None)
+        yield f"an account for {CUSTOMERS[-1]['name']}"
+        yield offers.add_tiers(found, (customers[3], customers[-1]), now)
     if is_chain:
         at_branches = plan_branch_sales(planned)
         yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found, opened_at)
         yield supply.send_transfer(found, currency)
         planned += at_branches
-    if allows_offers_and_purchases:
-        yield supply.order_goods(found, currency)
+    yield supply.order_goods(found, currency)
     if order_rows.find(derive_id("sample", "0")):
-        # Version 1.0.0 has booked other sales, and counted the stock for those.
+        # A sample that version 1.0.0 has stored has other sales, and its stock was counted for those.
         planned = [sale for sale in planned if sale.location != MAIN]
     book, booked = partial(_book, found, customers, currency, timezone), 0
     for start in range(0, len(planned), AT_ONCE):
@@ -209,7 +201,7 @@ def _prepare_electronics(currency: str) -> None:
             continue
         cost = round_amount(Decimal(FIRST_PRODUCTS[product.sku]), currency)
         stock = balances.find(product.product_id)
-        if stock and stock.on_hand and stock.value is None and upgrades.TO_1_1.is_finished():
+        if stock and stock.on_hand and stock.value is None:
             balances.revalue(product.product_id, balances.Revaluation(cost))
         products.change(product.product_id, {"category": "Electronics", "cost": cost}, product.version)
 

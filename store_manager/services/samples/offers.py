@@ -12,10 +12,9 @@ from store_manager.money import round_amount
 from store_manager.services.customers import users
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import promotions, shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Iterable, Mapping
     from datetime import datetime
     from uuid import UUID
 
@@ -61,10 +60,8 @@ def switch_on(found: Mapping[str, Product], currency: str, since: datetime) -> s
     return f"{len(offers)} promotions (one with the code READ10), loyalty points, saved discounts and favourites"
 
 
-def add_tiers(found: Mapping[str, Product], trade_customers: Iterable[UUID], now: datetime) -> Iterator[str]:
+def add_tiers(found: Mapping[str, Product], trade_customers: Iterable[UUID], now: datetime) -> str:
     """Add a group's price and a quantity discount. They start now, so the sample's past sales have neither."""
-    if not upgrades.TO_1_5.is_finished():
-        return
     for user_id in trade_customers:
         users.change(user_id, {"customer_group": TRADE}, None)
     offers: dict[str, dict[str, Any]] = {
@@ -79,7 +76,7 @@ def add_tiers(found: Mapping[str, Product], trade_customers: Iterable[UUID], now
         },
     }
     _create_all({name: values | {"kind": TIERS} for name, values in offers.items()}, now)
-    yield f"the customer group {TRADE} with its price, and a quantity discount"
+    return f"the customer group {TRADE} with its price, and a quantity discount"
 
 
 def _list_goods(found: Mapping[str, Product], *starts: str) -> list[UUID]:

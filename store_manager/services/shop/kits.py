@@ -15,7 +15,6 @@ from store_manager.errors import BarcodeTaken, FieldError, RequestInvalid
 from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, ResourceState
 from store_manager.money import ZERO
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 from store_manager.services.text import barcodes, normalization, scale_labels
 
 if TYPE_CHECKING:
@@ -40,11 +39,10 @@ def find(settings: Shop, scan: str) -> Promotion | None:
 
 
 def require_valid(kit: Promotion, former: Promotion | None, settings: Shop) -> None:
-    """Raise `RequestInvalid`, `BarcodeTaken` or `UpgradeUnfinished` unless this new or changed kit can be stored.
+    """Raise `RequestInvalid` or `BarcodeTaken` unless this new or changed kit can be stored.
 
     Only what has changed is compared with the products, so a kit can always be renamed, moved or ended.
     """
-    upgrades.TO_1_5.require_finished("A kit")
     errors = list(_find_wrong_form(kit))
     has_same_price = former and former.barcode and all(kit[name] == former[name] for name in _DECIDING_THE_PRICE)
     if not (errors or has_same_price):

@@ -15,7 +15,6 @@ from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
 from store_manager.services.access import callers
 from store_manager.services.shop import set_up_days, shop, validation
 from store_manager.services.shop.values import Location, Shop
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -85,9 +84,7 @@ def resolve_allowed(text: str | None, param: str = "location", *, allows_closed:
 
 
 def resolve_limit(named: tuple[str, ...]) -> set[str]:
-    """Return the codes of the locations to which a key is limited. Raises `RequestInvalid` and `UpgradeUnfinished`."""
-    if named:
-        upgrades.TO_1_1.require_finished("A limit to locations")
+    """Return the codes of the locations to which a key is limited. Raises `RequestInvalid`."""
     return {resolve(text, allows_closed=True) for text in named}
 
 
@@ -122,10 +119,9 @@ def get(text: str, settings: Shop | None = None) -> Location:
 def create(values: dict[str, Any], key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Location:
     """Add a location, once for each key. `timezone` is that of the store.
 
-    Raises `UpgradeUnfinished`, `KeyReused`, `Conflict` if the code is taken or the chain is full, and `RequestInvalid`
-    if the values contradict the settings. Also raises as `set_up_days.require_allowed`.
+    Raises `KeyReused`, `Conflict` if the code is taken or the chain is full, and `RequestInvalid` if the values
+    contradict the settings. Also raises as `set_up_days.require_allowed`.
     """
-    upgrades.TO_1_1.require_finished("A second location")
     new = replace(Location.from_json(values), request=(str(key.resource_id), key.digest) if key else ())
     if new.location == ALL:
         raise field_error("location", f"can't be {ALL}: reports use that word for the whole chain")
@@ -156,9 +152,8 @@ class ChangedLocation(NamedTuple):
 def change(text: str, changes: dict[str, Any], timezone: tzinfo = UTC) -> ChangedLocation:
     """Change, close or reopen a location. `timezone` is that of the store.
 
-    Raises `NotFound`, `UpgradeUnfinished`, `RequestInvalid`, and as `set_up_days.require_allowed`.
+    Raises `NotFound`, `RequestInvalid`, and as `set_up_days.require_allowed`.
     """
-    upgrades.TO_1_1.require_finished("A change of a location")
     former_day: date | None = None
 
     def apply(before: Shop) -> Shop:

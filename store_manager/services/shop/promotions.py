@@ -23,7 +23,6 @@ from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import optimistic_locking
 from store_manager.services.shop import kits, locations, savings, shop
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -201,8 +200,7 @@ def get(promotion_id: UUID, settings: Shop | None = None) -> Listed:
 def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Listed:
     """Add a promotion, once for each key. By default it starts now, and comes last.
 
-    Raises `UpgradeUnfinished`, `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, `BarcodeTaken` for a kit, and
-    `Conflict` without room.
+    Raises `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, `BarcodeTaken` for a kit, and `Conflict` without room.
     """
     own = {"promotion_id": key.resource_id if key else uuid4(), "version": 1, "request_digest": key and key.digest}
     new = _build({"starts_at": clocks.now()} | values | own)
@@ -352,10 +350,6 @@ def _find_wrong_steps(steps: Sequence[PromotionStep]) -> Iterator[FieldError]:
 
 def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int) -> Shop:
     _require_allowed(new)
-    if new.exclusion_group:  # servers of version 1.1.0 would give all promotions of the group
-        upgrades.TO_1_2.require_finished("A promotion that excludes others")
-    if new.kind == TIERS:  # servers of version 1.4.0 would fail each sale that meets them
-        upgrades.TO_1_5.require_finished("A promotion with tiers")
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
     on_sale = {

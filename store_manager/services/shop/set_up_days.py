@@ -19,7 +19,6 @@ from store_manager.services.access import callers
 from store_manager.services.access.roles import OWNER
 from store_manager.services.indexes import change_log
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
@@ -71,9 +70,9 @@ def describe_change(code: str, before: Shop, after: Shop) -> Change | None:
 
 
 def find_awaited(settings: Shop) -> set[str]:
-    """Return the codes of the new, open locations that lack their day. There are none while no day can be set."""
+    """Return the codes of the new, open locations that lack their day."""
     undated = {one.location for one in settings.all_locations if not (one.set_up_until or one.closed)}
-    if not undated or not upgrades.TO_1_5.is_finished():
+    if not undated:
         return set()
     return undated - _find_existing_at(clocks.now() - timedelta(weeks=NEW_FOR_WEEKS), settings)
 

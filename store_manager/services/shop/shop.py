@@ -15,12 +15,10 @@ from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended, NotFound, RequestInvalid
-from store_manager.models.parties import DETAILS
 from store_manager.services.access import callers
 from store_manager.services.requests import optimistic_locking
 from store_manager.services.shop import storage, validation
 from store_manager.services.shop.values import Shop, split_codes
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable
@@ -54,16 +52,7 @@ def remembered() -> Shop:
 
 
 def require_known(values: dict[str, Any]) -> None:
-    """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks.
-
-    Raises `UpgradeUnfinished` for a customer's group, or details for invoices, that an older server would not erase.
-    """
-    if any(values.get(name) for name in DETAILS):
-        upgrades.TO_1_2.require_finished("A customer's address or number")
-    if values.get("province"):
-        upgrades.TO_1_3.require_finished("A customer's province")
-    if values.get("customer_group"):
-        upgrades.TO_1_5.require_finished("A customer group")
+    """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks."""
     if values.get("tax_class") or values.get("exempt_from"):
         current([values.get("tax_class")], taxes=split_codes(values.get("exempt_from")))
 
@@ -111,8 +100,7 @@ def change(
     `require_removable` gets each till that the change removes, and raises to keep it.
     `find_former_location` gets each new till of a chain, and returns the location of its earlier shifts, if any.
     `on_valid` gets the new settings after all checks and before they are stored, again after a race.
-    Raises `VersionStale`, `UpgradeUnfinished`, and `RequestInvalid` if the settings would contradict each other or the
-    products.
+    Raises `VersionStale`, and `RequestInvalid` if the settings would contradict each other or the products.
     """
     given = Shop.from_json(changes | {"favourites": map(str, changes.get("favourites", ()))})
 
@@ -137,14 +125,12 @@ def update(apply: Callable[[Shop], Shop], describe: Callable[[Shop, Shop], Chang
     """Store what `apply` makes of the newest settings, unless it is the same. After a race, `apply` runs again.
 
     `describe` gets the settings before and after, and returns a row for the list of changes.
-    Raises `UpgradeUnfinished`.
     """
     for _ in conditional.attempts():
         before = read(serial=True)
         after = apply(before)
         if after == before:
             return before
-        storage.require_upgrades(before, after)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if after.promotions != before.promotions:  # a list that no version comes to name does no harm
             after.promotions_id = shop_version_rows.insert_promotions(after.promotions) if after.promotions else None

@@ -10,26 +10,20 @@ from uuid import uuid4
 from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.models.shop import PaymentMethod
 from store_manager.services.indexes import change_plans
-from store_manager.services.shop.values import KEPT_EXCESS, SOLD_AHEAD, OwnMethod, Shop
-from store_manager.services.system import upgrades
+from store_manager.services.shop.values import OwnMethod, Shop
 
 if TYPE_CHECKING:
     from store_manager.models.changes import Change
     from store_manager.models.shop import Promotion, ShopVersion
 
-_IN_COLUMNS = {
-    "promotions": "A promotion",
-    "loyalty": "A rule for loyalty points",
-    "favourites": "A choice of favourites",
-    "saved_discounts": "A saved discount",
-}
-"""The settings that are not in the JSON, and their names in a message. A server of version 1.0.0 would drop them."""
+_IN_COLUMNS = ("promotions", "loyalty", "favourites", "saved_discounts")
+"""The till's settings that are not in the JSON."""
 
 FOR_INVOICES = ("street", "postcode", "city", "country", "tax_number", "invoice_note")
-"""These have columns too. A server of version 1.1.0 would drop them."""
+"""The details for invoices. Each has a column."""
 
-FOR_PAPERS = {"province": "A province", "iban": "An IBAN", "logo_id": "A logo"}
-"""Further columns, and their names in a message. A server of version 1.2.0 would drop them."""
+FOR_PAPERS = ("province", "iban", "logo_id")
+"""Further details for papers. Each has a column."""
 
 
 def from_row(row: ShopVersion, known: Shop) -> Shop:
@@ -61,7 +55,7 @@ def insert(shop: Shop, listed: Change | None) -> bool:
     defaults = {name: getattr(Shop, name) for name in names}
     document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
     columns = {name: getattr(shop, name) for name in names - {"promotions", "payment_methods"} if getattr(shop, name)}
-    if shop.quote_days == Shop.quote_days:  # servers of 1.4.0 restore no backup with a value here
+    if shop.quote_days == Shop.quote_days:  # null stands for the default, as in the JSON
         del columns["quote_days"]
     if shop.payment_methods:
         columns["payment_methods"] = [PaymentMethod(method=one.method, name=one.name) for one in shop.payment_methods]
@@ -72,31 +66,3 @@ def insert(shop: Shop, listed: Change | None) -> bool:
     change_id = uuid4()
     write = partial(shop_version_rows.insert, shop.version, document or "{}", change_id=change_id, **columns)
     return change_plans.make(listed, write, plan_id=change_id, shop_version=shop.version)
-
-
-def require_upgrades(before: Shop, after: Shop) -> None:
-    """Raise `UpgradeUnfinished` for a change that an older server would drop."""
-    for name, what in _IN_COLUMNS.items():
-        if getattr(after, name) != getattr(before, name):
-            upgrades.TO_1_1.require_finished(what)
-    if any(getattr(after, name) != getattr(before, name) for name in FOR_INVOICES):
-        upgrades.TO_1_2.require_finished("A detail for invoices")
-    for name, what in FOR_PAPERS.items():
-        if getattr(after, name) != getattr(before, name):
-            upgrades.TO_1_3.require_finished(what)
-    if after.payment_methods != before.payment_methods:
-        upgrades.TO_1_4.require_finished("A payment method")
-    _require_upgrade_to_1_5(before, after)
-
-
-def _require_upgrade_to_1_5(before: Shop, after: Shop) -> None:
-    if any(one.account == SOLD_AHEAD for one in after.accounts):  # 1.4.0 would refuse the list that it shows
-        upgrades.TO_1_5.require_finished("A number for goods sold ahead")
-    if after.quote_days != before.quote_days:
-        upgrades.TO_1_5.require_finished("A limit for the days of a quote")
-    if any(one.keeps_excess for one in after.payment_methods):
-        upgrades.TO_1_5.require_finished("A payment method that keeps the excess")
-    if any(one.account == KEPT_EXCESS for one in after.accounts):
-        upgrades.TO_1_5.require_finished("A number for the kept excess")
-    if after.set_up_days != before.set_up_days:
-        upgrades.TO_1_5.require_finished("A last day of set-up")

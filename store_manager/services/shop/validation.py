@@ -10,7 +10,6 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.errors import FieldError, RequestInvalid, field_error
 from store_manager.models.claims import ResourceState
 from store_manager.services.shop.values import Location, Shop, Till
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -18,14 +17,7 @@ if TYPE_CHECKING:
 
 
 def require_valid(before: Shop, after: Shop) -> None:
-    """Raise `RequestInvalid` if changed settings contradict each other or the products.
-
-    Raises `UpgradeUnfinished` for a setting that older servers would ignore.
-    """
-    if after.chosen_timezone != before.chosen_timezone:
-        upgrades.TO_1_1.require_finished("A choice of the time zone")
-    elif (after.scale_label_layout, after.scale_label_value) != (before.scale_label_layout, before.scale_label_value):
-        upgrades.TO_1_1.require_finished("A change of how scale labels are read")
+    """Raise `RequestInvalid` if changed settings contradict each other or the products."""
     errors = [
         *_find_repeats(after),
         *_find_contradictions(after),

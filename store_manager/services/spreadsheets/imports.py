@@ -36,13 +36,11 @@ from store_manager.services.orders import imported_sales
 from store_manager.services.requests.idempotency_keys import DELIVERY_KEY
 from store_manager.services.shop import promotions, regions, shop
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.layout.fields import SKU_AND_NAME
 from store_manager.services.spreadsheets.layout.headers import original_headers
 from store_manager.services.spreadsheets.layout.kinds import COSTS, CUSTOMERS, DELIVERY, FROM_SUPPLIERS, STOCK
 from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.options import Check, Target
 from store_manager.services.spreadsheets.readers.known_costs import UNUSUAL_COST
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -94,7 +92,6 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
     """Return what the reader has to know of this store, and of the permissions of the user."""
     current, today = shop.read(), clocks.day_of(clocks.now(), regions.timezone_of(settings))
     classes = sorted((one.name for one in current.tax_classes), key=lambda name: name != current.default_tax_class)
-    unfinished = tuple(upgrades.list_unfinished())  # the same for all rows of a file
     return Target(
         regions.currency_of(settings),
         regions.timezone_of(settings),
@@ -109,7 +106,6 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
         find_order=lambda number: purchase_lines.find_order(number) if number else None,
         find_booked=_find_booked,
         list_receipts=arrived_lines.Receipts().list_at,
-        has_finished=lambda upgrade: upgrade not in unfinished,
         may=may,
         check=check,
         find_products=_find_products,
@@ -165,7 +161,7 @@ def remember_columns(sheet: Sheet) -> None:
     names = sheet.layout.header.names
     assigned = {
         column: field
-        for column, field in _assigned_for_all_servers(sheet).items()
+        for column, field in sheet.layout.assigned.items()
         if field != "price" or not (sheet.kind.name in FROM_SUPPLIERS or _is_advised(sheet, column))
     }
     if names[0] != "@A":  # nothing tells one file without a header from another
@@ -188,15 +184,7 @@ def confirm_layout(sheet: Sheet) -> None:
     takes_advice = any(field == "price" and _is_advised(sheet, column) for column, field in layout.assigned.items())
     if layout.header.names[0] != "@A" and not takes_advice:
         _remember_codes(sheet)
-        column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, _assigned_for_all_servers(sheet))
-
-
-def _assigned_for_all_servers(sheet: Sheet) -> dict[int, str]:
-    """Return the assigned fields to store. Version 1.4.0 does not know `SKU_AND_NAME`, so it gets `sku` instead."""
-    assigned = dict(sheet.layout.assigned)
-    if SKU_AND_NAME in assigned.values() and not upgrades.TO_1_5.is_finished():
-        return {column: "sku" if field == SKU_AND_NAME else field for column, field in assigned.items()}
-    return assigned
+        column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, layout.assigned)
 
 
 def _remember_codes(sheet: Sheet) -> None:
@@ -268,15 +256,13 @@ def _derive_key_from_lines(sheet: Sheet, reference: str, headers: list[BatchLine
     """
     is_booked_once = sheet.kind.name in (DELIVERY, STOCK) or sheet.has_credit
     undone_count = len(headers) - len(_collect_standing_ids(headers))
-    # Version 1.4.0 left out a customer with a wrong optional cell: it had this digest, but other pieces.
+    # Batches that 1.4.0 has stored lack a customer with a wrong optional cell: the same digest, but other pieces.
     digest = f"{sheet.digest} incomplete" if sheet.kind.name == CUSTOMERS and sheet.incomplete else sheet.digest
     return _hash(digest, normalize_code(reference), undone_count if is_booked_once else len(headers))
 
 
 def _find_shared_key(sheet: Sheet, reference: str, headers: list[BatchLine], read_lines: ReadLines) -> str | None:
     """Return the key that all readings of a delivery share; None if other batches are booked under its reference."""
-    if not upgrades.TO_1_3.is_finished():  # an older server derives another id from it, and would book a retry again
-        return None
     last_undone_id = next((header.batch_id for header in headers if header.taken_back_at), None)
     key = DELIVERY_KEY + _hash(normalize_code(reference), last_undone_id)
     standing = [header for header in headers if not header.taken_back_at]

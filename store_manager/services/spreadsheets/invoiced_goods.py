@@ -27,7 +27,6 @@ from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY
 from store_manager.services.spreadsheets.options import ARRIVED, NEW, RETURNED
 from store_manager.services.spreadsheets.readers.costs import DeliveryReader
 from store_manager.services.spreadsheets.readers.rows import Skip
-from store_manager.services.system.upgrades import TO_1_3
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -319,7 +318,7 @@ class ArrivedReader(DeliveryReader):
 
     def __init__(self, source: Source) -> None:
         super().__init__(source)
-        if not (self.target.shows_costs and self.target.has_finished(TO_1_3)):
+        if not self.target.shows_costs:
             raise Fault("unused_option", sentence="costs_not_corrected")
         self._invoice = cast("Invoice", self.layout.invoice)
         order = self.target.find_order(self.hints.purchase_order or "")

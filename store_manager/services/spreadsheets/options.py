@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import StockPlace
     from store_manager.models.suppliers import SupplierMatch
     from store_manager.services.batches.arrived_lines import Receipt
-    from store_manager.services.system.upgrades import Upgrade
 
 Check = Callable[[str, dict[str, Any]], Iterable[tuple[str, str]]]
 """Given a kind of batch and the values of a line, yields the name of each value that the batch refuses, and why."""
@@ -112,7 +111,6 @@ class Target:
     find_booked: Callable[[str], dict[str, datetime]] = lambda _reference: {}
     """Returns, by kind of batch, when a delivery that was not undone was booked under this reference."""
     list_receipts: Callable[[StockPlace, datetime], Iterable[Receipt]] = lambda _key, _since: ()
-    has_finished: Callable[[Upgrade], bool] = lambda _upgrade: True
     check: Check = lambda _batch, _values: ()
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""

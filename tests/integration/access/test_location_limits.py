@@ -65,13 +65,6 @@ def test_an_approval_holds_only_where_the_manager_works(team):
         assert approved.status_code == status, (of_clerk, location)
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_a_limit_waits_for_the_end_of_the_upgrade(team):
-    body = {"name": "Bo", "role": "clerk"}
-    assert team.owner.post("/keys", json=body | {"locations": ["main"]}).json["code"] == "UPGRADE_UNFINISHED"
-    assert team.owner.post("/keys", json=body).status_code == 201
-
-
 @pytest.mark.usefixtures("chain")
 def test_a_limited_owner_can_not_reach_the_data_and_settings_of_other_locations(team):
     ada = team.add("Ada", "owner")

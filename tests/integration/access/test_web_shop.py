@@ -303,14 +303,6 @@ def test_the_command_creates_such_a_key_but_no_link(owner, run_command):
     assert run_command("link Web --role webshop").exit_code == 2
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_the_role_waits_for_the_end_of_the_upgrade(owner, web, run_command):
-    assert owner.post("/keys", {"name": "Web", "role": "webshop"}, status=409)["code"] == "UPGRADE_UNFINISHED"
-    assert "until the upgrade is finished" in str(run_command("create Web --role webshop").exception)
-    assert web.post("/users", {"name": "Ada"}, status=409)["code"] == "UPGRADE_UNFINISHED"
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
 def test_a_role_of_this_name_in_the_settings_keeps_its_meaning(settings, database):
     app = create_app(replace(settings, store_roles=("webshop=clerk+return_items",)), database)
     with closed_store(app) as owner:

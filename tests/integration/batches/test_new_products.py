@@ -220,12 +220,23 @@ def test_tills_learn_of_a_product_whose_import_is_repeated_much_later(travel):
     require_whole(product_id)
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_while_old_servers_may_run_an_import_makes_no_plain_write():
+def test_an_import_makes_no_plain_write_that_a_serial_read_could_miss(monkeypatch):
+    monkeypatch.setattr(draft_rows, "are_possible", lambda: False)
     product_id = bring(new_sku()).product_id
     written_at = write_time_rows.read_write_time(Product, "name", {"product_id": product_id})
     assert written_at >= product_rows.find(product_id).created_at - timedelta(seconds=1)
     assert deltas_of(product_id) == [7]
+
+
+@pytest.mark.parametrize(("owner", "step"), [(locks, "claim_or_refuse"), (PRODUCTS, "activate")])
+def test_a_repeat_finishes_a_product_that_a_conditional_write_has_begun(monkeypatch, owner, step):
+    sku = new_sku()
+    with monkeypatch.context() as first_call, crash_in(owner, step):
+        first_call.setattr(draft_rows, "are_possible", lambda: False)  # as in a batch of version 1.0.0
+        bring(sku)
+    line = bring(sku)
+    assert (line.outcome, deltas_of(line.product_id)) == ("created", [7])
+    require_whole(line.product_id)
 
 
 def test_a_line_with_the_values_of_its_preview_is_refused_only_if_they_have_changed(settings, database):

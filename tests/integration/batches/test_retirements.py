@@ -2,7 +2,6 @@
 
 import pytest
 
-from store_manager.errors import UpgradeUnfinished
 from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import products
 from store_manager.services.unique_values import lookups
@@ -48,11 +47,3 @@ def test_a_retirement_whose_outcome_was_not_recorded_is_found_and_undone(monkeyp
     assert (batch.lines[0].was_tried, batch.lines[0].outcome) == (True, "changed")
     runs.undo(batch.head.batch_id)
     assert are_on_sale(mug) == [True]
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_retiring_by_a_batch_waits_for_the_end_of_an_upgrade():
-    mug = shops.new_product(1)
-    with pytest.raises(UpgradeUnfinished):
-        run(retirement(mug))
-    assert run({"sku": mug.sku, "name": "New"}).lines[0].outcome == "changed"

@@ -136,12 +136,3 @@ def test_a_barcode_belongs_to_a_product_or_to_one_kit(api):
 
     favourites = [kit["promotion_id"]]
     assert api.call("PUT", "/shop/favourites", favourites=favourites)["favourites"] == favourites
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_a_kit_waits_for_the_end_of_the_upgrade(api):
-    kit = kit_of(new_item("30.00"))
-    assert api.send("POST", "/promotions", **kit).json["code"] == "UPGRADE_UNFINISHED"
-    group = api.call("POST", "/promotions", **kit | {"barcode": None})
-    changed = api.send("PATCH", f"/promotions/{group['promotion_id']}", barcode=kit["barcode"])
-    assert changed.json["code"] == "UPGRADE_UNFINISHED"

@@ -78,10 +78,3 @@ def test_the_settings_are_shown_as_they_apply_at_a_location(api):
     assert classes[0] not in api.call("GET", "/shop")["tax_classes"]
     problem = api.call("PATCH", "/shop", status=400, preset="sales-tax", percent=5)
     assert "north" in problem["errors"][0]["message"]
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_locations_wait_for_the_end_of_the_upgrade(api):
-    assert api.call("POST", "/locations", location="east", name="East", status=409)["code"] == "UPGRADE_UNFINISHED"
-    api.call("PATCH", "/locations/main", name="Centre", status=409)
-    assert [one["location"] for one in api.call("GET", "/locations")["locations"]] == ["main"]

@@ -288,17 +288,6 @@ def test_a_manager_of_one_location_does_not_arrange_the_favourites_of_all(api, m
     assert api.call("GET", "/shop").get("favourites") != favourites
 
 
-def test_what_an_old_server_would_drop_waits_for_the_upgrade(api, request):
-    item = new_item("10.00")
-    request.getfixturevalue("during_upgrade")
-    assert promote(api, status=409)["code"] == "UPGRADE_UNFINISHED"
-    api.call("PATCH", "/shop", loyalty={"points": 1, "per": 1}, status=409)
-    api.call("PATCH", "/shop", saved_discounts=[{"name": "Staff", "percent": 5}], status=409)
-    api.call("PUT", "/shop/favourites", favourites=[item["product_id"]], status=409)
-    api.call("PATCH", "/shop", name="Mine", loyalty=None, favourites=[], saved_discounts=[])
-    assert api.sell(item, apply_promotions=True)["total"] == "11.50"
-
-
 def test_a_return_without_a_receipt_refunds_what_the_goods_cost_today(api):
     body = {"items": [new_item()]}
     plain = api.call("POST", "/orders/quote", **body)["total"]
@@ -326,8 +315,3 @@ def test_a_code_that_would_raise_the_total_rests_and_only_the_best_tier_applies(
     online, offline = api.call("POST", "/sales", **body), api.call("POST", "/sales", **body, sold_at=in_hours(0))
     assert saved_by(online) == saved_by(offline) == [("Tenth", "0.00"), ("Three for two", "10.00"), ("3.00", "3.00")]
     assert not offline["flags"]
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
-def test_an_exclusion_waits_for_the_end_of_the_upgrade(api):
-    assert promote(api, exclusion_group="Tiers", status=409)["code"] == "UPGRADE_UNFINISHED"

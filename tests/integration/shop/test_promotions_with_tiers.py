@@ -8,9 +8,7 @@ import pytest
 from structlog.testing import capture_logs
 
 from store_manager import clocks
-from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.maintenance.audit.order_money import find_wrong_money
-from store_manager.maintenance.backups import files
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
 from tests.support.shop import shops
@@ -86,15 +84,6 @@ def test_tiers_that_contradict_themselves_are_refused_with_the_cause(api, monkey
     monkeypatch.setattr(promotions, "MAX_BYTES", promotions._count_bytes(shop.read().promotions))
     for more in ({"steps": [*TRADE["steps"], eight]}, {"customer_groups": ["Trade", "Staff"]}):
         assert "would take more than" in api.call("PATCH", url, status=409, **more)["detail"]
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_tiers_wait_for_the_upgrade_and_a_backup_has_none_of_their_fields_until_then(api):
-    assert promote(api, status=409)["code"] == "UPGRADE_UNFINISHED"
-    plain = promote(api, kind="each", percent=10, steps=[], customer_groups=[])
-    api.call("PATCH", f"/promotions/{plain['promotion_id']}", kind="tiers", percent=None, status=409, **TRADE)
-    [stored] = shop_version_rows.read_promotions(shop.read().promotions_id)
-    assert {'"percent"', '"steps"', '"customer_groups"'} & files._to_json(stored).keys() == {'"percent"'}
 
 
 def test_the_log_names_the_customer_and_the_group_and_a_promotion_spells_the_group(api):

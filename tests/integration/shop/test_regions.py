@@ -17,7 +17,6 @@ from store_manager.services.samples import first_start, pictures
 from store_manager.services.shop import currencies
 from store_manager.services.upkeep import currency_changes
 from tests.support.database.keyspaces import clear
-from tests.support.upgrades import unfinished_upgrade
 
 LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}
 
@@ -138,9 +137,6 @@ def test_prices_wait_for_an_interrupted_change_which_any_server_finishes(api, mo
 
 
 def test_settings_win_and_a_refused_request_changes_nothing(api, settings, database):
-    with unfinished_upgrade():
-        for body in ({"currency": "EUR"}, {"timezone": "Asia/Tokyo"}):
-            assert api.patch("/shop", json=body).json["code"] == "UPGRADE_UNFINISHED"
     api.patch("/shop", json={"cash_step": "0.05", "timezone": "Asia/Tokyo"})
     for body, param in (({"currency": "JPY"}, "cash_step"), ({"currency": "EURO"}, "currency")):
         assert api.patch("/shop", json=body).json["errors"][0]["param"] == param

@@ -50,16 +50,6 @@ def test_a_single_shop_has_the_day_in_a_column_and_its_location_still_follows_it
     assert days_of(api) == {"main": None, "east": "2024-03-31"}
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_the_day_waits_for_the_upgrade(api):
-    assert api.call("PATCH", "/locations/main", set_up_until=DAY, status=409)["code"] == "UPGRADE_UNFINISHED"
-    api.call("POST", "/locations", location="east", name="East", set_up_until=DAY, status=409)
-    api.call("POST", "/locations", location="east", name="East", set_up_until=None, status=201)
-    api.call("PATCH", "/locations/main", phone="555 0100", set_up_until=None)
-    assert days_of(api) == {"main": None, "east": None}
-    assert awaited_by(api) == []
-
-
 def test_other_changes_keep_the_day(api):
     api.call("POST", "/locations", location="east", name="East", set_up_until=DAY, status=201)
     as_in_1_4 = {"name": "Far East", "address": None, "phone": "555 0100", "timezone": None, "tax_classes": []}

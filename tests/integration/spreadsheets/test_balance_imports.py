@@ -12,7 +12,6 @@ from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import records
 from store_manager.services.customers import users
 from store_manager.services.money import gift_cards, opening_balances
-from store_manager.services.system import upgrades
 from tests.support.backups import dump
 from tests.support.shop.sale_items import balance_of, new_item
 
@@ -121,18 +120,6 @@ def test_a_manager_neither_brings_in_nor_undoes_a_balance(api, monkeypatch):
     assert (balance_of(card["code"]), credit_of(api, customer["email"])) == (5, 5)
 
 
-def test_until_the_upgrade_is_finished_customers_come_in_and_balances_wait(command, api, monkeypatch):
-    monkeypatch.setattr(upgrades, "list_unfinished", lambda: upgrades.UPGRADES)
-    email = f"{uuid4().hex}@example.com"
-    said = command("import", "--yes", content=f"Name,Email,Store credit¶Ann,{email},20.00")
-    assert ("upgrade" in said, "Done: 1 new" in said) == (True, True)
-    for kind, line in (
-        ("balances", {"code": new_code(), "balance": 5}),
-        ("customers", {"email": email, "store_credit": 5}),
-    ):
-        assert api.call("POST", f"/batches/{kind}", lines=[line], status=409)["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_they_were_used(command, api):
     def points_of(user_id):
         return api.call("GET", f"/users/{user_id}/points")["points"]
@@ -166,20 +153,6 @@ def test_a_company_names_only_a_new_customer(command, api):
     assert [api.call("GET", f"/users?email={one}")["users"][0]["name"] for one in (known, new)] == ["Ann", "Acme"]
     command("import", "--undo", content=content)
     assert api.call("GET", f"/users?email={new}")["users"] == []
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_2", "chain")
-def test_points_and_the_shops_of_past_sales_wait_for_the_servers_of_1_1(command, api):
-    email = f"{uuid4().hex}@example.com"
-    said = command("import", "--yes", content=f"Name,Email,Points¶Ann,{email},120")
-    assert ("upgrade" in said, "Done: 1 new" in said) == (True, True)
-    sale = {
-        "number": new_code(),
-        "sold_at": "2009-01-01T12:00Z",
-        "items": [{"sku": "A", "quantity": 1, "unit_price": 5}],
-    }
-    for kind, line in (("customers", {"email": email, "points": 5}), ("history", sale | {"location": "north"})):
-        assert api.call("POST", f"/batches/{kind}", lines=[line], status=409)["code"] == "UPGRADE_UNFINISHED"
 
 
 def test_customers_get_their_terms_and_the_same_file_changes_nothing(command, api):

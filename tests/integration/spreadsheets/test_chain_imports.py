@@ -139,13 +139,6 @@ def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(cl
     assert held(client, mug) == (3, "6.00")  # a wrong cost does not stay in the average
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_suppliers_and_purchase_orders_wait_for_the_end_of_an_upgrade(client):
-    order = {"number": "1", "supplier": "Acme", "items": [{"sku": "A1", "quantity": 1}]}
-    for kind, line in (("suppliers", {"supplier": "Acme"}), ("purchases", order)):
-        assert client.post(f"/batches/{kind}", json={"lines": [line]}).json["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_a_delivery_is_refused_if_goods_arrive_after_its_preview(client, command, mug, word, monkeypatch):
     supplier_id = client.post("/suppliers", json={"name": word}).json["supplier_id"]
     items = [{"product_id": mug, "quantity": 10, "unit_cost": "2.00"}]

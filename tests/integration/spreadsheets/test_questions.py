@@ -270,14 +270,6 @@ def test_a_script_can_accept_all_costs_of_one_file(cola, script):
     assert held(cola) == (2, 24)
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
-def test_during_an_upgrade_a_cost_is_accepted_but_not_remembered(cola, script, client):
-    script(note(cola), "--supplier", cola.supplier, "--accept-cost", "2")
-    script(note(cola), "--supplier", cola.supplier, status=1)
-    match = {"supplier": cola.supplier, "code": "A", "accepted_cost": "12"}
-    assert client.put("/supplier-matches", json=match).json["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_the_api_asks_about_an_invoice_and_shows_a_clerk_no_cost(cola, post, client, monkeypatch):
     invoice = SupplierInvoice([Billed("COLA", 2, "24.00", code=cola.supplier_sku)], seller=cola.supplier).ubl()
     [item] = post(invoice)["items"]

@@ -4,9 +4,7 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.services.batches import column_choices
 from store_manager.services.spreadsheets.readers import rows as read_rows
-from store_manager.services.system import upgrades
 from tests.support.shop.shops import find_product, new_key
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -116,10 +114,3 @@ def test_one_column_is_the_sku_and_the_name_of_new_products(command, post, clien
     command("import", "--yes", content=f"ITEM #,{price_header}¶{wall},371.13¶{base},410¶4.00638E+12,5", status=1)
     products = [find_product(sku) for sku in (wall, base)]
     assert [(one.name, one.price) for one in products] == [("Wall cabinet", Decimal("371.13")), (base, 410)]
-
-
-def test_an_unfinished_upgrade_remembers_only_fields_that_1_4_knows(command, monkeypatch):
-    monkeypatch.setattr(type(upgrades.TO_1_5), "is_finished", lambda upgrade: upgrade is not upgrades.TO_1_5)
-    header, sku = new_key(), new_key()
-    command("import", "--yes", "--column", f"{header}=sku_and_name", content=f"{header},Price¶{sku},360.37")
-    assert (find_product(sku).name, column_choices.recall([header, "Price"])) == (sku, {0: "sku"})

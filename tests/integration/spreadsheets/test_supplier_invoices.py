@@ -16,10 +16,10 @@ from store_manager.models.consignments import StepAction
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import purchase_lines
+from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.options import Target
 from store_manager.services.spreadsheets.sending import Sender
 from store_manager.services.stock import balances, flows
-from store_manager.services.system.upgrades import TO_1_3
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER, invoicing_shop
 from tests.support.shop.purchasing import held, item, purchase
@@ -198,10 +198,10 @@ def test_the_command_says_that_a_colleague_was_faster_after_its_last_check(api, 
     assert held(mug.product_id) == (10, "25.00")
 
 
-def test_a_delivery_that_was_booked_before_the_upgrade_is_not_booked_again(book, mug, monkeypatch):
+def test_a_delivery_that_version_1_2_has_booked_is_not_booked_again(book, mug, monkeypatch):
     reference = shops.new_key()
     with monkeypatch.context() as before:
-        before.setattr(type(TO_1_3), "is_finished", lambda upgrade: upgrade is not TO_1_3)
+        before.setattr(imports, "_find_shared_key", lambda *_: None)  # its key depended on the lines
         book(note_of(mug), "--reference", reference)
     assert "imported before" in book(note_of(mug), "--reference", reference)
     assert "was booked as" in book(note_of(mug, 3), "--reference", reference, status=1)

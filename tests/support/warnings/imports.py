@@ -32,7 +32,6 @@ BRIE = product(2, "BRIE", "Brie", unit="g", price_per=1000)
 SIX_MUGS = product(3, "SIX", "Six mugs", pack_of=MUG.product_id, pack_units=6)
 STORE = store_of(MUG, BRIE, SIX_MUGS)
 FOR_A_CLERK = replace(STORE, may=lambda _: False)
-IN_AN_UPGRADE = replace(STORE, has_finished=lambda _: False)
 WITH_TAX = replace(STORE, prices_include_tax=True, tax_classes=["standard"], tax_rates={"standard": [Decimal(5)]})
 CHAIN = replace(STORE, locations=(Location("main", "Main"), Location("north", "North")))
 
@@ -273,11 +272,6 @@ notes_of(
     store=FOR_A_CLERK,
 )
 notes_of(
-    "SKU,Delivered,Unit cost¶MUG,1,4",
-    "Costs wait until the server’s upgrade is finished. The units come in without them. Rows (1): 2",
-    store=IN_AN_UPGRADE,
-)
-notes_of(
     "SKU,Delivered,Unit cost¶MUG,1,40", "An unusual cost was accepted as right. Rows (1): 2", accept_all_costs=True
 )
 notes_of(
@@ -398,13 +392,6 @@ notes_of(
     kind="history",
 )
 notes_of(
-    f"{SALES},Store¶2026-03-02,1,MUG,1,10,North",
-    "Until the server’s upgrade is finished, past sales count at the main location. To keep their locations, import"
-    " the file afterwards. Rows (1): 2",
-    store=replace(CHAIN, has_finished=lambda _: False),
-    kind="history",
-)
-notes_of(
     "Name,Financial Status,Subtotal,Total,Created at,Lineitem quantity,Lineitem name,Lineitem price,"
     "Lineitem sku¶#1,paid,8,8,2026-03-02 10:00:00 -0500,1,Mug,10,MUG¶#1,,,,2026-03-02 10:00:00 -0500,1,Tip,1,",
     "A tip is left out of its sale. Rows (1): 2",
@@ -436,11 +423,6 @@ notes_of(
     store=FOR_A_CLERK,
 )
 notes_of(
-    GROUPS,
-    "A customer group is not imported until the upgrade is finished. Import the file again then. Rows (1): 2",
-    store=IN_AN_UPGRADE,
-)
-notes_of(
     "Name,Email,Tax exempt,Credit limit,Store credit¶Ann,ann@example.com,yes,100,5",
     "A tax exemption is not imported, because your role can’t grant it. A manager can import the file again. Rows "
     "(1): 2",
@@ -448,12 +430,6 @@ notes_of(
     "Only a manager can import credit limits and days to pay, and only once the server’s upgrade is finished. Rows "
     "(1): 2",
     store=FOR_A_CLERK,
-)
-notes_of(
-    "Name,Email,Store credit¶Ann,ann@example.com,5",
-    "Balances wait until the server’s upgrade is finished. The customers come in without them: import the file "
-    "again then. Rows (1): 2",
-    store=IN_AN_UPGRADE,
 )
 notes_of(
     "Name,Email,Country¶Ann,ann@example.com,Canada",

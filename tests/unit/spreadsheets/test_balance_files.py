@@ -85,17 +85,11 @@ def test_the_balance_of_a_customer_is_store_credit(header):
         assert "negative balance is not imported" in sheet.notes()[-1]
 
 
-@pytest.mark.parametrize(
-    ("more", "target", "note"),
-    [
-        ("Town", store_of(may=lambda name: name != "batch_balances"), "Only an owner"),
-        ("Town", store_of(has_finished=lambda _: False), "upgrade"),
-    ],
-)
-def test_a_customer_comes_without_a_balance_that_can_not_come_in_and_a_note_says_so(more, target, note):
-    with read(f"Customer Name,Email,Balance,{more}¶Ann,ann@example.com,20.00,500", target) as sheet:
+def test_a_customer_comes_without_a_balance_that_can_not_come_in_and_a_note_says_so():
+    target = store_of(may=lambda name: name != "batch_balances")
+    with read("Customer Name,Email,Balance,Town¶Ann,ann@example.com,20.00,500", target) as sheet:
         assert [line.values for line in sheet.lines] == [{"name": "Ann", "email": "ann@example.com"}]
-        assert note in " ".join(sheet.notes())
+        assert "Only an owner" in " ".join(sheet.notes())
 
 
 @pytest.mark.parametrize(

@@ -128,8 +128,7 @@ def test_one_wrong_row_refuses_its_whole_order():
         ]
 
 
-def test_a_delivery_has_its_costs_unless_the_upgrade_is_unfinished():
+def test_a_delivery_has_its_costs_unless_the_role_may_not_see_them():
     content, line = "SKU,Received,Unit cost¶A1,2,3.1234", {"sku": "A1", "delta": 2, "reason": "RECEIVED"}
     assert values_of(content, target=SHOP) == [line | {"unit_cost": "3.1234"}]
-    assert values_of(content, target=store_of(MUG, has_finished=lambda _: False)) == [line]
     assert values_of(content, target=store_of(MUG, may=lambda name: name != "report_margins")) == [line]

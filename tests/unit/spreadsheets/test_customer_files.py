@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 
 from store_manager.services.spreadsheets.options import Target
-from store_manager.services.system.upgrades import TO_1_5
 from tests.support.spreadsheets import read, values_of, wrong_of
 
 ANN = {"name": "Ann Example", "email": "ann@example.com"}
@@ -67,7 +66,6 @@ def test_the_preview_says_which_prices_each_group_gets(header):
         ("Price level", MANAGER, "C “Price level” is not read"),
         ("Groupes", MANAGER, "C “Groupes” is not read"),
         ("Customer group", Target("CAD"), "your role can\u2019t change prices"),
-        ("Customer group", replace(MANAGER, has_finished=lambda one: one != TO_1_5), "until the upgrade is finished"),
     ],
 )
 def test_a_group_that_does_not_come_in_is_named(header, target, note):

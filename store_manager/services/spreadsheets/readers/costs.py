@@ -19,7 +19,6 @@ from store_manager.services.spreadsheets.readers.lines import GoodsReader
 from store_manager.services.spreadsheets.readers.matching import COST_FIELDS, PRODUCT_FIELDS, variant_in
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.sums import Sums
-from store_manager.services.system.upgrades import TO_1_1, TO_1_3
 from store_manager.services.text.normalization import normalize_code
 
 ALL_PERCENT = 100
@@ -422,8 +421,6 @@ class DeliveryReader(SupplierReader):
         self.check_cost(row, product, cost)
         if cost is None:
             row.notes.append(Fault("at_average_cost"))
-        elif not self.target.has_finished(TO_1_3 if count < 0 else TO_1_1):
-            row.notes.append(Fault("cost_waits"))
         else:
             row.put("unit_cost", cost)
             self.keep_total(row, product.price_per, count)

@@ -21,7 +21,6 @@ from store_manager.services.spreadsheets.layout.names import letter_of
 from store_manager.services.spreadsheets.readers.lines import LineReader
 from store_manager.services.spreadsheets.readers.rows import NO_VALUE, Row, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet
-from store_manager.services.system.upgrades import TO_1_1, TO_1_2, TO_1_3, TO_1_5
 from store_manager.services.text.normalization import normalize_category, normalize_code
 
 IMPORTED_EXEMPTION = "Imported as exempt"
@@ -37,16 +36,11 @@ class CustomerReader(LineReader):
 
     def __init__(self, source: Source) -> None:
         super().__init__(source)
-        self._obstacle = ""
-        """The reason why no balance of this file comes in."""
-        if not self.target.may(_BRINGS_BALANCES):
-            self._obstacle = "credit_not_allowed"
-        elif not self.target.has_finished(TO_1_1):
-            self._obstacle = "credit_waits"
-        else:
+        self._takes_balances = self.target.may(_BRINGS_BALANCES)
+        if self._takes_balances:
             self._require_clear_balance()
         fields = self.layout.fields.keys()
-        self._lists_invoices = "debt" in fields and bool(fields & {"order", "due_on"}) and not self._obstacle
+        self._lists_invoices = "debt" in fields and bool(fields & {"order", "due_on"}) and self._takes_balances
 
     def _require_clear_balance(self) -> None:
         """Ask who owes a balance, unless its header or the user says so."""
@@ -142,14 +136,14 @@ class CustomerReader(LineReader):
 
     def _read_details(self, row: Row) -> None:
         """Give the line its terms, address and numbers. A wrong part of an address does not keep the customer out."""
-        if self.target.may("set_account") and self.target.has_finished(TO_1_2):
+        if self.target.may("set_account"):
             row.copy(*TERMS)
         elif row.filled.keys() & TERMS:
             row.notes.append(Fault("terms_not_allowed"))
         for name in filter(row.filled.__contains__, DETAILS):
             text = row.copy_aside().get(name) or ""
             value = {name: text.upper() if name == "country" else " ".join(text.split())}
-            if text and name not in dict(self.target.check(CUSTOMERS, value)) and self.target.has_finished(TO_1_2):
+            if text and name not in dict(self.target.check(CUSTOMERS, value)):
                 row.values |= value
             else:
                 row.notes.append(Fault("detail_left_out", columns=self.layout.header.describe(row.filled[name][0])))
@@ -194,15 +188,15 @@ class CustomerReader(LineReader):
         if not owed:
             return [Fault("negative_debt")] if credit else notes
         line.values["debt"] = f"{sum(Decimal(one['amount']) for one in owed):f}"
-        if not self.target.has_finished(TO_1_3) or len(owed) > MAX_OPEN_INVOICES:
+        if len(owed) > MAX_OPEN_INVOICES:
             return [*notes, Fault("debt_undated", limit=MAX_OPEN_INVOICES)]
         line.values["open_invoices"] = owed
         return notes
 
     def _read_debt(self, row: Row) -> None:
         debt = row.get("debt")
-        if self._obstacle:
-            row.notes.append(Fault(self._obstacle))
+        if not self._takes_balances:
+            row.notes.append(Fault("credit_not_allowed"))
         elif self._lists_invoices:
             self.check_currency(row, "debt")
             row.notes.append(Fault("read_as_debt"))
@@ -219,10 +213,8 @@ class CustomerReader(LineReader):
         points = aside.get("points")
         if points == 0:
             return
-        if not self.target.may(_BRINGS_BALANCES):
+        if not self._takes_balances:
             row.notes.append(Fault("credit_not_allowed"))
-        elif not self.target.has_finished(TO_1_2):
-            row.notes.append(Fault("credit_waits"))
         elif any(one.reason == "unclear_number" for one in aside.line.wrong):
             row.get("points")
         elif points is None or points % 1 or not 0 < points <= MAX_POINTS:
@@ -254,8 +246,6 @@ class CustomerReader(LineReader):
             return
         if not self.target.may(_CHANGES_PRICES):
             row.notes.append(Fault("group_not_allowed"))
-        elif not self.target.has_finished(TO_1_5):
-            row.notes.append(Fault("group_waits"))
         else:
             group = self._group_spellings.setdefault(normalize_category(group), group)
             row.put("customer_group", group)
@@ -263,8 +253,8 @@ class CustomerReader(LineReader):
             row.notes.append(Fault("group_prices" if names else "group_without_prices", group=group, names=names))
 
     def _read_credit(self, row: Row) -> None:
-        if self._obstacle:
-            row.notes.append(Fault(self._obstacle))
+        if not self._takes_balances:
+            row.notes.append(Fault("credit_not_allowed"))
             return
         balance = row.get("opening_balance")
         if Decimal(balance or 0) < 0:

@@ -23,7 +23,6 @@ from store_manager.services.spreadsheets.readers.sales.statuses import Status, r
 from store_manager.services.spreadsheets.readers.sales.times import read_moment
 from store_manager.services.spreadsheets.readers.skus import make_sku, options_in
 from store_manager.services.spreadsheets.sheets import Line, Sheet, Spool, WrongCell
-from store_manager.services.system.upgrades import TO_1_2
 from store_manager.services.text.normalization import normalize_code
 
 _PRODUCT = ("sku", "name", "id")
@@ -126,9 +125,6 @@ class HistoryReader(GoodsReader):
                 location = self.locations.find(name)
             except Fault:
                 row.notes.append(Fault("sold_elsewhere", name=name))
-        if location and not self.target.has_finished(TO_1_2):
-            row.notes.append(Fault("location_waits"))
-            location = None
         return location
 
     def _read_number(self, row: Row, moment: datetime | None) -> str:

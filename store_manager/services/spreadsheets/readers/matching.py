@@ -24,7 +24,6 @@ from store_manager.services.spreadsheets.readers import units
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.skus import Skus, make_sku, options_in
 from store_manager.services.spreadsheets.sheets import Named, NewMatch
-from store_manager.services.system.upgrades import TO_1_4
 from store_manager.services.text.normalization import normalize_barcode, normalize_code
 
 PRODUCT_FIELDS = ("sku", "supplier_sku", "barcode", "handle", "id", "name")
@@ -150,7 +149,7 @@ class Matcher:
 
         It replaces the cost that was accepted before. Another product or case size for the item ends it.
         """
-        if self._target.shows_costs and self._target.has_finished(TO_1_4):
+        if self._target.shows_costs:
             code, match = self._recall(row)
             kept = {"case_size": match.case_size, "unit": match.unit} if match and _is_about(match, row) else {}
             if not kept and self._may_count_otherwise(row):
@@ -431,7 +430,7 @@ def _recall_case_size(match: SupplierMatch | None, product: Product, counted: st
     if match is None or match.product_id != product.product_id:
         return None
     remembered_unit = match.unit or ""
-    is_from_1_3 = counted == units.UNNAMED and remembered_unit == ""  # version 1.3.0 remembered it as pieces
+    is_from_1_3 = counted == units.UNNAMED and remembered_unit == ""  # a match that 1.3.0 has stored has no unit
     size: int | None = match.case_size
     return size if remembered_unit == counted or is_from_1_3 else None
 
