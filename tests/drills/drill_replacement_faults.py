@@ -14,7 +14,6 @@ import pytest
 from cassandra import ConsistencyLevel
 from cassandra.query import SimpleStatement
 
-from store_manager import clocks
 from store_manager.hosting.high_availability import absences
 from store_manager.hosting.node.networked_node import MemberClient
 from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER
@@ -165,22 +164,14 @@ def test_another_machine_takes_its_place_despite_a_power_cut(shop):
 
 
 def test_a_machine_that_was_away_is_repaired_although_another_is_dead(shop):
-    def list_absent():
-        return [one["number"] for one in shop.second.membership["roster"]["members"] if one["absent_since_s"]]
-
     shop.target = shop.second
     shop.await_sales()
     shop.third.kill()
     shop.wait(lambda: 3 in list_behind(shop.second), "the absence is recorded")
     shop.await_sales()
     shop.first.kill()
-    membership = shop.third.membership  # as if it had been away for an hour
-    membership["roster"]["members"][2]["absent_since_s"] = clocks.system_time().timestamp() - 3600
-    membership["roster"] |= {"step": GrowthStep.FACTOR_3, "version": membership["roster"]["version"] + 1}
-    (shop.third.folder / ".lab/machines/membership.json").write_text(json.dumps(membership))
     shop.third.start()
-    shop.wait(lambda: list_absent() == [3], "the absence is known")
-    shop.wait(lambda: list_absent() == [], "the absence is repaired")
+    shop.wait(lambda: 3 not in list_behind(shop.second), "the absence is repaired")
 
 
 def test_the_two_machines_have_every_acknowledged_order(shop):

@@ -42,7 +42,7 @@ class Absence:
 
 
 def parse(values: Mapping[str, Any]) -> tuple[Absence, ...]:
-    """Return the records in the JSON of a status or a membership. Version 1.3.0 writes none."""
+    """Return the records in the JSON of a status or a membership. A membership that 1.3.0 has saved has none."""
     return tuple(rosters.parse(Absence, one) for one in values.get("absences", ()))
 
 

@@ -29,7 +29,9 @@ TURN_S = 10.0
 SLOW_TURN_S = 120.0
 """The same, if the leader is about to repair all three, or a machine whose status is silent may be repairing."""
 
-LONG_ABSENCE_S = 600.0
+NEGLECT_S = 600.0
+"""The scheduled repairs count as neglected when they have not been possible for so long."""
+
 REPEAT_EVERY_S = 24 * 3600.0
 """How often a node is repaired that keeps missing writes, because it reaches only one of the others."""
 
@@ -79,7 +81,7 @@ def repair_if_due(now: Round) -> None:
 def _list_partners(now: Round) -> list[Member]:
     """Return the machines to repair with: those that are due, and then, if this machine is due itself, all."""
     view = now.view
-    is_neglected = not _can_run_scheduled_repairs(view) and now.lasts("not maintained", LONG_ABSENCE_S)
+    is_neglected = not _can_run_scheduled_repairs(view) and now.lasts("not maintained", NEGLECT_S)
     due = [member for member in view.roster.members if _is_due(view, member, is_neglected=is_neglected)]
     candidates = [*due, *view.roster.members] if view.me in due else due
     return [member for member in candidates if _can_be_partner(view, member)]
@@ -92,7 +94,7 @@ def _can_run_scheduled_repairs(view: View) -> bool:
 def _may_overlap_another_repair(view: View) -> bool:
     """Tell whether a machine whose status is silent may be repairing, or the leader is about to repair all three."""
     has_silent_machine = any(view.sees(member) and member.number not in view.statuses for member in view.roster.members)
-    sees_both_others = len(view.own.sees or ()) == FULL_COUNT - 1
+    sees_both_others = len(view.own.sees) == FULL_COUNT - 1
     is_full_repair_next = view.roster.step == GrowthStep.FACTOR_3 and (view.is_complete or sees_both_others)
     return has_silent_machine or is_full_repair_next
 

@@ -10,13 +10,14 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from store_manager.hosting.high_availability import absences, rosters
-from store_manager.hosting.high_availability.absences import Absence
 from store_manager.hosting.high_availability.rosters import FIRST, Member, Roster
 from store_manager.services.system.alarms import OUTAGES
 from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
+
+    from store_manager.hosting.high_availability.absences import Absence
 
 MAX_SKEW_S = 20
 """A machine does not serve with a clock that differs more. An alarm warns of a smaller difference."""
@@ -54,7 +55,7 @@ class Status:
     """How far its clock is behind the latest time that it has shown."""
     skew_s: float = 0
     """Its clock minus that of the listener, who measures it."""
-    sees: tuple[int, ...] | None = None
+    sees: tuple[int, ...] = ()
     """The numbers of the machines whose nodes its own node hears."""
     absences: tuple[Absence, ...] = ()
     has_task: bool = False
@@ -62,13 +63,9 @@ class Status:
     @classmethod
     def parse(cls, values: Mapping[str, Any], skew_s: float = 0) -> Status:
         """Return a status from JSON."""
-        roster, sees = Roster.parse(values["roster"]), None if values.get("sees") is None else tuple(values["sees"])
+        roster = Roster.parse(values["roster"])
+        sees = tuple(values.get("sees", ()))
         return rosters.parse(cls, values, roster=roster, skew_s=skew_s, sees=sees, absences=absences.parse(values))
-
-    @property
-    def is_of_1_3(self) -> bool:
-        """Whether the machine runs version 1.3.0, which knows only the absences in the roster."""
-        return self.sees is None
 
     @property
     def outage(self) -> str | None:
@@ -100,13 +97,7 @@ class View:
         told = {one for status in self.statuses.values() if abs(status.skew_s) <= MAX_SKEW_S for one in status.absences}
         latest_s = self.own.time_s + self.own.lag_s + MAX_SKEW_S
         told = {one for one in told if one.repaired_s <= latest_s}  # a wrong clock must not hide later absences
-        merged = {one.number: absences.merge(one, told) for one in self.roster.members}
-        if sum(one.is_of_1_3 and abs(one.skew_s) <= MAX_SKEW_S for one in self.others) == FULL_COUNT - 1:
-            # These two may have repaired each other, which only the roster would tell.
-            for one in self.roster.members:
-                if not one.absent_since_s and merged[one.number].is_late(self.own.time_s):
-                    merged[one.number] = Absence(one.serial, repaired_s=merged[one.number].until_s)
-        return merged
+        return {one.number: absences.merge(one, told) for one in self.roster.members}
 
     def is_late(self, member: Member) -> bool:
         """Tell whether a machine's node would bring deleted rows back."""
@@ -118,11 +109,11 @@ class View:
 
     def sees(self, member: Member) -> bool:
         """Tell whether this machine's node hears the node with that member's token."""
-        return member.number in (self.own.sees or ())
+        return member.number in self.own.sees
 
     def is_seen(self, member: Member) -> bool:
         """Tell whether any node hears the node with that member's token."""
-        return any(member.number in (one.sees or ()) for one in self.statuses.values())
+        return any(member.number in one.sees for one in self.statuses.values())
 
     def has_node(self, member: Member) -> bool:
         """Tell whether a machine's node has joined, and responds."""
@@ -150,7 +141,7 @@ class View:
     @cached_property
     def is_connected(self) -> bool:
         """Whether all three nodes are sound, and hear each other."""
-        are_heard = all(one.sees is None or len(one.sees) == FULL_COUNT - 1 for one in self.statuses.values())
+        are_heard = all(len(one.sees) == FULL_COUNT - 1 for one in self.statuses.values())
         return are_heard and all(map(self.is_sound, self.roster.members))
 
     @cached_property
@@ -218,8 +209,6 @@ class View:
         return None
 
     def _advise_late_machine(self) -> str:
-        if any(one.is_of_1_3 for one in self.others):
-            return advise_replacement(self.me)
         rescue = "run `store-manager machines rescue FILE` on"
         if sum(map(self.is_late, self.roster.members)) > 1:
             best = max(self.roster.members, key=lambda one: (not self.is_late(one), self.absences[one.number].since_s))

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.hosting.high_availability.absences import Absence
-from store_manager.hosting.high_availability.catch_up import LONG_ABSENCE_S, list_endpoints
+from store_manager.hosting.high_availability.catch_up import list_endpoints
 from store_manager.hosting.high_availability.cluster_view import ALONE_S, MAX_SKEW_S, SILENCE_S
 from store_manager.hosting.high_availability.commands import Advance
 from store_manager.hosting.high_availability.rosters import FIRST
@@ -94,7 +94,7 @@ def _take_step(now: Round) -> Roster | None:
     if view.roster.is_shared:
         if not _replicate(now, FULL_COUNT):
             return None
-        if roster := _refill_late_machine(view) or _show_long_absence(view):
+        if roster := _refill_late_machine(view):
             return roster
     return _STEPS[view.roster.step](now) if now.now_s >= now.state.step_retry.due_s else None
 
@@ -116,17 +116,6 @@ def _refill_late_machine(view: View) -> Roster | None:
         others = [other for other in view.roster.members if other != one]
         if one.number in view.statuses and view.roster.step != GrowthStep.SURVIVORS and all(map(view.is_sound, others)):
             return view.roster.with_new_node(GrowthStep.SURVIVORS, one.number, one.machine_id, one.name)
-    return None
-
-
-def _show_long_absence(view: View) -> Roster | None:
-    """Put a long absence into the roster, where version 1.3.0 reads it. All three are repaired after it."""
-    for one in view.roster.members if view.roster.step in (GrowthStep.FACTOR_3, GrowthStep.READY) else ():
-        absence = view.absences[one.number]
-        if not one.absent_since_s and absence.until_s - absence.since_s > LONG_ABSENCE_S and not view.has_node(one):
-            return view.roster.at(GrowthStep.FACTOR_3, replace(one, absent_since_s=absence.since_s))
-        if one.absent_since_s and not absence.is_behind and not view.is_complete:
-            return view.roster.at(GrowthStep.FACTOR_3, replace(one, absent_since_s=0))
     return None
 
 

@@ -41,7 +41,10 @@ class Member:
     port: int = NODE_PORTS[0]
     """The port at which its node talks to the others."""
     absent_since_s: float = 0
-    """Since when the others have sold without it, until it is repaired."""
+    """Since when the others have sold without it. Only releases up to 1.5.0 set it, and a repair of all clears it.
+
+    It is passed on unchanged, because a leader of 1.5.0 waits until its partner's roster equals its own.
+    """
 
     @property
     def token(self) -> int:

@@ -132,26 +132,25 @@ def test_a_machine_with_a_wrong_clock_stops(own, others, fault):
     assert fault in found if fault else found is None
 
 
-def test_beside_1_3_0_a_late_machine_must_be_replaced_but_all_may_be_off_for_longer():
+def test_a_machine_is_late_by_an_absence_in_a_saved_roster_but_all_may_be_off_for_longer():
     later = {"time_s": 1000 + MAX_BEHIND_S + 1}
     roster = THREE.at(GrowthStep.FACTOR_3, replace(THREE.members[2], absent_since_s=1000))
-    assert "--replace 3" in view_of(3, {1: SELLING, 3: later}, roster).find_fault()
+    assert "It gets a new copy by itself" in view_of(3, {1: SELLING, 3: later}, roster).find_fault()
     assert view_of(3, {1: SELLING, 3: later}).find_fault() is None
 
 
 @pytest.mark.parametrize(
     ("other", "is_late"),
     [
-        ({"sees": ()}, True),
-        ({"sees": (), "absences": (Absence(2, repaired_s=1500),)}, True),
-        ({"sees": (), "absences": (Absence(2, repaired_s=2001),)}, False),
-        ({"sees": (), "absences": (Absence(2, repaired_s=9e9),)}, True),
-        ({}, False),
+        ({}, True),
+        ({"absences": (Absence(2, repaired_s=1500),)}, True),
+        ({"absences": (Absence(2, repaired_s=2001),)}, False),
+        ({"absences": (Absence(2, repaired_s=9e9),)}, True),
     ],
-    ids=["unrepaired", "repaired too early", "repaired", "by a wrong clock", "both others have 1.3.0"],
+    ids=["unrepaired", "repaired too early", "repaired", "by a wrong clock"],
 )
 def test_only_a_later_repair_ends_an_absence(other, is_late):
-    own = {"time_s": 2 * MAX_BEHIND_S, "sees": (), "absences": (Absence(2, 1000, 2000),)}
+    own = {"time_s": 2 * MAX_BEHIND_S, "absences": (Absence(2, 1000, 2000),)}
     assert view_of(1, {1: own, 2: other, 3: {}}).is_late(THREE.members[2]) == is_late
 
 
