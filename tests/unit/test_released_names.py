@@ -1,6 +1,5 @@
-"""What the manual, the compose files, the units and `make upgrade` of version 1.3.0 import or run keeps working."""
+"""What the manual shows, and what compose files, units and `make upgrade` of a release run, keeps working."""
 
-import re
 import runpy
 import sys
 from importlib import import_module
@@ -12,7 +11,6 @@ import pytest
 
 import store_manager
 from store_manager.hosting.node import parent_watch
-from store_manager.hosting.system import version_switch
 from store_manager.hosting.upgrade import trial_run
 
 ROOT = Path(store_manager.__file__).parents[1]
@@ -34,15 +32,15 @@ IMPORTS = {
         "Change Create Migrating Put change copy_product_details create identity_of identity_of_category "
         "identity_of_email put put_words"
     ),
-    "services.common.pages": "Page",  # forwarded
     "services.indexes.indexed_resources": "IndexedResource",
     "services.indexes.search": "Search",
+    "services.requests.paging": "Page",
     "services.upkeep.indexed": "INDEXED_RESOURCES",
     "services.upkeep.jobs": "Job list_jobs",
 }
 
 PROGRAMS = ("cli.upgrade_checks", "readiness", "vendor")
-"""Run by `python -m`. The first one is forwarded."""
+"""Run by `python -m`."""
 
 EDITED_FILES = (
     *("app.py", "errors.py", "http/problems.py", "schema/packaged.py", "settings/declarations.py"),
@@ -54,11 +52,6 @@ EDITED_FILES = (
 @pytest.mark.parametrize("module", IMPORTS)
 def test_a_released_import_works(module):
     assert set(IMPORTS[module].split()) <= set(vars(import_module(f"store_manager.{module}")))
-
-
-def test_the_forwarded_page_is_the_one_that_the_store_uses():
-    former, present = (import_module(f"store_manager.services.{one}") for one in ("common.pages", "requests.paging"))
-    assert former.Page is present.Page
 
 
 @pytest.mark.parametrize("module", PROGRAMS)
@@ -75,16 +68,6 @@ def test_the_upgrade_of_an_older_version_reaches_the_steps_of_this_one(monkeypat
     done.assert_called_once_with()
 
 
-def test_an_older_version_finds_the_script_with_which_it_takes_an_upgrade_back():
-    assert (ROOT / "store_manager/setup/switches.py").read_bytes() == Path(version_switch.__file__).read_bytes()
-
-
 def test_the_files_that_readers_edit_and_that_an_upgrade_moves_are_in_place():
     missing = [one for one in (*EDITED_FILES, "web/static/vendor") if not (ROOT / "store_manager" / one).exists()]
     assert missing == []
-
-
-def test_the_store_itself_imports_no_forwarder():
-    forwarded = re.compile(r"^\s*(from|import) .*(services\.common|upgrade_checks)", re.MULTILINE)
-    sources = [path for path in (ROOT / "store_manager").rglob("*.py") if not path.name.startswith("my_")]
-    assert [path for path in sources if forwarded.search(path.read_text(encoding="utf-8"))] == []

@@ -4,7 +4,6 @@ The pause is a file lock. So the store starts again as soon as the upgrade ends,
 
 A switch replaces this file and `.venv`. So it first saves this file as `UNFINISHED`, which finishes an interrupted
 switch when it is run. That is why this file uses only the standard library.
-To take an upgrade back, version 1.3.0 saves the new version's `store_manager/setup/switches.py`, which links here.
 """
 
 from __future__ import annotations

@@ -36,7 +36,10 @@ def find(target: Target, backups: list[str]) -> set[str]:
 
 
 def _recognise_by_intents(unrecorded: list[str]) -> set[str]:
-    """Return the files that are dated just when this store began a backup. Version 1.4.0 noted no names."""
+    """Return the files that are dated just when this store began a backup.
+
+    Releases up to 1.4.0 have left such files without a note. They would stop every backup, as those of another store.
+    """
     if not unrecorded:
         return set()
     times = {name: dated_backups.time_of(name) for name in unrecorded}

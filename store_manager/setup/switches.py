@@ -1,1 +1,0 @@
-../hosting/system/version_switch.py
