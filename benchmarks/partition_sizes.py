@@ -117,7 +117,6 @@ BOUNDS = {
     "order_intent_directory": _directory(intent_rows.INTENTS),
     "low_stock": Bound(PRODUCTS // low_stock_rows.SHARDS, "all products are low"),
     "search_terms": Bound(80 * PRODUCTS // (word_rows.BUCKETS * word_rows.SHARDS), "80 terms for each product"),
-    "words": Bound(0, "written only during an upgrade, then emptied", 100),
     # The tombstones of a million sales took 50 MiB in `million_sales`.
     "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of a best seller's tombstones", 53),
     "stock_ledger": Bound(LEDGER_SPAN, "a span"),

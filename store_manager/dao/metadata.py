@@ -15,9 +15,6 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
     from datetime import datetime
 
-UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
-"""While only the first of these entries is recorded, servers of version 0.1.0 may still run."""
-
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
 _RECORD_ONCE = prepare(StoreFact.objects.if_not_exists().insert("name", "value"))

@@ -56,6 +56,9 @@ SALE_COLUMNS = (
 )
 """The columns of an order that the sums are made of."""
 
+NOTED_UNDER = "time"
+"""The `dimension` of every note of a change. The note applies to the sums of all dimensions."""
+
 _KEY_COLUMNS = ("location", "length", "span", "dimension", "start", "until")
 
 _SUMS = LocationSum.objects.filter(**params("location", "length", "dimension"), span__in=param("spans")).filter(
@@ -73,13 +76,13 @@ _KEEP = prepare(LocationSum.objects.timestamp(param()).insert(*_KEY_COLUMNS, "ta
 _KEEP_WITH_LOCATIONS = prepare(LocationSum.objects.timestamp(param()).insert())
 _FIND_LARGE = prepare(LargeSalesSum.objects.filter(**params("length", "dimension", "start", "part_group")))
 _KEEP_LARGE = prepare(LargeSalesSum.objects.timestamp(param()).insert())
-_SHARED = SalesSum.objects.filter(length=param(), span__in=param("spans"), dimension=param())
-_FIND_CHANGES = prepare(_SHARED.only(["start", "changed_at"]))
-_FIND_FORMER = prepare(
-    _SHARED.filter(start__gte=param("start"), start__lt=param("end")).only(["start", "parts", "tally", "summed_at"])
+_FIND_CHANGES = prepare(
+    SalesSum.objects.filter(length=param(), span__in=param("spans"), dimension=NOTED_UNDER).only(
+        ["start", "changed_at"]
+    )
 )
 _NOTE_CHANGE = prepare(
-    SalesSum.objects.timestamp(param()).insert("length", "span", "dimension", "start", "changed_at", part=0)
+    SalesSum.objects.timestamp(param()).insert("length", "span", "start", "changed_at", dimension=NOTED_UNDER, part=0)
 )
 _ORDER_IDS = prepare(
     OrderListing.objects.filter(scope=listing_rows.ALL, day__in=param("days"), shard__in=param("shards"))
@@ -117,11 +120,10 @@ class NewSum(NamedTuple):
 
 
 class NoteKey(NamedTuple):
-    """Where a change of a period is noted: its partition, a dimension and its start (naive UTC)."""
+    """Where a change of a period is noted: its partition and its start (naive UTC)."""
 
     length: str
     span: date
-    dimension: str
     start: datetime
 
 
@@ -190,27 +192,6 @@ def _find_large(key: dict[str, Any], summed_at: datetime) -> list[str]:
     return []
 
 
-def walk_former(
-    length: str, spans: Iterable[date], dimension: str, start: datetime, end: datetime
-) -> Iterator[SalesSum]:
-    """Yield the sums of servers of version 1.1.0 that start from `start` until before `end` (naive UTC).
-
-    Consistency: the read level. Idempotent. Partitions: each (length, span).
-    """
-    key: dict[str, Any] = {"length": length, "spans": sorted(set(spans)), "dimension": dimension}
-    rows = _FIND_FORMER.rows(**key, start=start, end=end, fetch_size=ROWS_PER_PAGE)
-    return (_FIND_FORMER.make(row) for row in rows if row["parts"] == 0 and row["tally"])
-
-
-def read_former_parts(length: str, dimension: str, row: SalesSum) -> list[str]:
-    """Return the parts of a sum that `walk_former` has found, as `read_parts` does.
-
-    Consistency: the read level. Idempotent. Partitions: each (length, dimension, start, part_group) of a large sum.
-    """
-    key = {"length": length, "dimension": f"{dimension} 2", "start": row.start}
-    return _find_large(key, row.summed_at) if row.tally == LARGE else [row.tally]
-
-
 def keep(sums: Iterable[NewSum], *, summed_at: datetime) -> None:
     """Store sums whose orders were read from `summed_at` on (naive UTC), over older ones.
 
@@ -249,13 +230,12 @@ def note_change(keys: Iterable[NoteKey], *, changed_at: datetime) -> None:
 def find_changes(length: str, spans: Iterable[date]) -> dict[datetime, datetime]:
     """Return when the periods in these partitions last changed, by their start (naive UTC). Most have no entry.
 
-    It reads the notes by time, which servers of every version write.
     Consistency: the read level. Idempotent. Partitions: each (length, span), `MAX_KEYS` a statement.
     """
     return {
         row["start"]: row["changed_at"]
         for some in chunks.split(spans, MAX_KEYS)
-        for row in _FIND_CHANGES.rows(length=length, spans=some, dimension="time", fetch_size=HEADS_PER_PAGE)
+        for row in _FIND_CHANGES.rows(length=length, spans=some, fetch_size=HEADS_PER_PAGE)
         if row["changed_at"]
     }
 

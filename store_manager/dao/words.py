@@ -5,17 +5,15 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
-from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
-from store_manager.dao.listings import position_of
+from store_manager.dao.indexes import IndexRow, IndexTable, microseconds_of
 from store_manager.database.queries import param, prepare
-from store_manager.models import SearchTerm, Word
+from store_manager.models import SearchTerm
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import datetime
     from uuid import UUID
 
 BUCKETS = SHARDS = 8
@@ -32,16 +30,12 @@ class _TermTable(IndexTable):
 
 
 TABLE = _TermTable(SearchTerm, is_dated=True, batch_rows=60)  # Cassandra warns of 5 KiB for several partitions
-FORMER_TABLE = _TermTable(Word, is_dated=True, batch_rows=1_000)
 
 _READ = prepare(
     SearchTerm.objects.filter(kind=param(), bucket__in=param("buckets"), shard__in=list(range(SHARDS)))
     .filter(term__in=param("terms"), position__lt=param("before"))
     .only(["term", "position", "key"])
     .per_partition_limit(param("share"))
-)
-_CLEAR_FORMER = prepare(
-    Word.objects.filter(kind=param(), shard__in=list(range(SHARDS))).timestamp(param()).delete(), at_start=False
 )
 
 
@@ -88,17 +82,3 @@ def read(kind: str, terms: Iterable[str], *, before: bytes, wanted: int) -> dict
             found[last].until = max(found[last].until or b"", rows[-1]["position"])
             unread.update(term for term in found if buckets[term] == bucket and term > last)
     return found | read(kind, unread, before=before, wanted=wanted) if unread else found
-
-
-def former_rows_of(kind: str, key: UUID, created_at: datetime, beginnings: Iterable[str]) -> list[IndexRow]:
-    """Return the rows by which servers of version 0.1.0 find a resource."""
-    position = position_of(key, created_at)
-    return [IndexRow(FORMER_TABLE, (kind, key.int % SHARDS, beginning, position, key)) for beginning in beginnings]
-
-
-def clear_former(kind: str) -> None:
-    """Empty the index of version 0.1.0, including what servers write in the next `SETTLED_S`.
-
-    Consistency: the write level. Idempotent. Partitions: all (kind, shard).
-    """
-    _CLEAR_FORMER.run(kind=kind, timestamp=microseconds_of(clocks.system_time() + timedelta(seconds=SETTLED_S)))

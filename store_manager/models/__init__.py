@@ -35,8 +35,6 @@ from store_manager.models.mails import Mail, MailListing
 from store_manager.models.order_addresses import OrderAddress
 from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.orders import (
-    OpenOrderListing,
-    OpenOrderListingDirectory,
     OrderIntent,
     OrderIntentDirectory,
     OrderListing,
@@ -71,7 +69,6 @@ from store_manager.models.suppliers import Supplier, SupplierListing, SupplierMa
 from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import GroupMember, User, UserListing, UserListingDirectory
-from store_manager.models.words import Word
 
 Order = OrderRow
 """The Model of the table `orders`. The services use `orders.Order` instead, which holds all rows of one order."""
@@ -123,7 +120,6 @@ MODELS: tuple[type[StoreModel], ...] = (
     ConsignmentListingDirectory,
     SearchTerm,
     OrderSearchTerm,
-    Word,
     Change,
     PlannedChange,
     BusyDay,
@@ -194,8 +190,6 @@ __all__ = [
     "LowStock",
     "Mail",
     "MailListing",
-    "OpenOrderListing",
-    "OpenOrderListingDirectory",
     "Order",
     "OrderAddress",
     "OrderIntent",
@@ -243,5 +237,4 @@ __all__ = [
     "UserOrderListing",
     "UserOrderListingDirectory",
     "Webhook",
-    "Word",
 ]

@@ -45,8 +45,7 @@ class SalesSum(StoreModel):
 
     The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own.
 
-    Servers up to version 1.1.0 also keep their sums here, each with all locations. A sum of 1.1.0 has one row, with 0
-    `parts` and a `tally`. Older servers count by other rules, and never store both.
+    `parts`, `tally` and `summed_at` are neither written nor read: they hold sums of versions up to 1.1.0.
 
     Partition size: at most 96 rows of `MAX_SMALL_BYTES` for each dimension, one for each period.
     """
@@ -69,7 +68,7 @@ class SalesSum(StoreModel):
 class LargeSalesSum(StoreModel):
     """The parts of a large sum. Serves: the sales reports of a large shop. Plain, idempotent writes.
 
-    A part belongs to the row of `LocationSum` or `SalesSum` that has the same `summed_at`.
+    A part belongs to the row of `LocationSum` that has the same `summed_at`.
 
     Partition size: at most `PARTS_PER_GROUP` rows, each with 2,000 products or customers.
     """

@@ -116,7 +116,7 @@ def _convert_orders() -> None:
     for page in scanned_rows.scan_orders():
         for order in page.items:
             if order.head.note and order_listings.INDEXED.is_listed(order):
-                _retry(indexed_resources.restore, order_search.list_note_rows(order))
+                _retry(indexed_resources.restore, order_search.rows_of(order))
 
 
 _STEPS = {

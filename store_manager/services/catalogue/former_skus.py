@@ -13,7 +13,6 @@ from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import Contended
 from store_manager.models.claims import ResourceState
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -45,7 +44,7 @@ def prepare(before: Product, after: Product, update: Callable[[Product, dict[str
 
     `update` changes another product, and returns False if that has changed meanwhile. Raises `Contended`.
     """
-    if (before.sku, before.state) == (after.sku, after.state) or not upgrades.TO_1_5.is_finished():
+    if (before.sku, before.state) == (after.sku, after.state):
         return {}
     old, new = normalize_code(before.sku), normalize_code(after.sku)
     gives_up = old != new or after.state == ResourceState.RETIRED

@@ -17,7 +17,6 @@ from store_manager.models.photos import ProductPhoto
 from store_manager.services.catalogue import photos
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from store_manager.services.shop.values import Shop
@@ -42,8 +41,7 @@ def embed(logo_id: UUID) -> str | None:
 
 
 def store(file: bytes) -> Shop:
-    """Make an image the logo of all later papers. Raises `RequestInvalid`, `UpgradeUnfinished`."""
-    upgrades.TO_1_3.require_finished("A logo")
+    """Make an image the logo of all later papers. Raises `RequestInvalid`."""
     logo = ProductPhoto(photo_id=uuid4(), jpeg=photos.resize(file, MAX_SIDE))
     with outcomes.preparing():
         photo_rows.insert(logo)

@@ -2,11 +2,10 @@
 
 A product is in the list `OWN` while fewer units are available than its own minimum, and in one for each of `STEPS`
 while fewer are than that. Only a change that leads below such a bound, or back, costs a statement.
-It is in the list `SHORT` while its stock is short, also once it is retired. That list is filled at the end of the
-upgrade to 1.4.
+It is in the list `SHORT` while its stock is short, also once it is retired.
 
 Each branch has lists of its own, but only of the products that were counted there: a new product costs no row for each
-branch. Servers of 1.1.0 do not write these lists, so they are filled at the end of the upgrade, and read from then on.
+branch.
 
 Invariant: every product on sale is in each list in which it belongs. It may be in others, too: the report passes it
 over, and removes it there. Two rules keep this true without a lock:
@@ -37,7 +36,6 @@ from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.services.indexes.indexed_resources import IndexedResource, send_by_partition
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -69,8 +67,6 @@ def find_list(below: int | None, location: str = MAIN) -> str | None:
 
     None stands for each product's own minimum.
     """
-    if location != MAIN and not upgrades.TO_1_2.is_finished():
-        return None
     return OWN if below is None else next((name for name in _lists_at(location) if below <= STEPS.get(name, 0)), None)
 
 
@@ -118,7 +114,7 @@ class _Stocked(NamedTuple):
 
     def list_rows(self) -> list[IndexRow]:
         low = [row for location, units in self.available.items() for row in _rows_of(self.product, location, units)]
-        return low + _short_rows_of(self.product, self.short_at if upgrades.TO_1_4.is_finished() else ())
+        return low + _short_rows_of(self.product, self.short_at)
 
 
 def _join(product: Product, found: Collection[Stock]) -> _Stocked:
@@ -131,19 +127,19 @@ def _join(product: Product, found: Collection[Stock]) -> _Stocked:
     )
 
 
-def _list_complete() -> list[str]:
-    """Return the locations whose lists must be complete."""
-    return [MAIN, *(_branches_of(shop.current()) if upgrades.TO_1_2.is_finished() else ())]
+def _list_locations() -> list[str]:
+    return [MAIN, *_branches_of(shop.current())]
 
 
 def _find(key: UUID, *, serial: bool = False) -> _Stocked | None:
     product = product_rows.find(key, serial=serial)
-    found = (stock_rows.find(stock_id_of(key, location), serial=serial) for location in _list_complete())
+    found = (stock_rows.find(stock_id_of(key, location), serial=serial) for location in _list_locations())
     return None if product is None else _join(product, list(filter(None, found)))
 
 
-def _find_many(keys: Iterable[UUID], locations: list[str] | None = None) -> dict[UUID, _Stocked]:
-    found, locations = product_rows.find_many(keys), locations or _list_complete()
+def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
+    found = product_rows.find_many(keys)
+    locations = _list_locations()
     counted: dict[UUID, list[Stock]] = {key: [] for key in found}
     for stock in stock_rows.find_many(stock_id_of(key, location) for key in found for location in locations).values():
         counted[stock.place.product_id].append(stock)
@@ -162,9 +158,9 @@ INDEXED.index(low_stock_rows.TABLE, _Stocked.list_rows, is_exact=False)
 
 
 def fill_newer_lists(product_ids: Iterable[UUID]) -> None:
-    """Put products into the lists that older servers did not write. Idempotent, and safe while the store sells."""
+    """Put products into the lists that older releases lacked: those of branches, and `SHORT`. Idempotent."""
     branches, needed = _branches_of(shop.current()), list[IndexRow]()
-    for product, available, short_at in _find_many(product_ids, [MAIN, *branches]).values():
+    for product, available, short_at in _find_many(product_ids).values():
         needed += [row for location in branches for row in _rows_of(product, location, available.get(location))]
         needed += _short_rows_of(product, short_at)
     _send([row.addition() for row in needed])

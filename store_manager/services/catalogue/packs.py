@@ -13,7 +13,6 @@ from store_manager.dao import products as product_rows
 from store_manager.errors import FieldError
 from store_manager.models.claims import ResourceState
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -25,7 +24,7 @@ OF_THE_BASE = ("tax_class", "cost", "purchase_cost", "low_stock_at", "reorder_po
 
 
 def find_errors(product: Product, before: Product | None) -> Iterator[FieldError]:
-    """Yield what is wrong with a new or changed pack. Raises `UpgradeUnfinished`, `OperationNotAllowed`."""
+    """Yield what is wrong with a new or changed pack. Raises `OperationNotAllowed`."""
     if (product.pack_of is None) != (product.pack_units is None):
         yield FieldError("pack_units", "and `pack_of` must be given together")
     if product.pack_of is None:
@@ -37,7 +36,6 @@ def find_errors(product: Product, before: Product | None) -> Iterator[FieldError
         if getattr(product, name) is not None:
             yield FieldError(name, "can't be set for a pack: that of its base product applies")
     if before is None:
-        upgrades.TO_1_2.require_finished("A pack")  # a server of 1.1.0 would sell it without taking stock
         locations.require_everywhere()  # its price sells the stock of every location
         base = product_rows.find(product.pack_of)
         if base is None or base.state != ResourceState.ACTIVE:

@@ -33,12 +33,11 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import former_skus, low_stock, ordered_products, packs, rules, sample_products
 from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
-from store_manager.services.indexes import indexed_resources, legacy_search
+from store_manager.services.indexes import indexed_resources
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import currencies, kits, shop
-from store_manager.services.system import upgrades
 from store_manager.services.text import barcodes, normalization, words
 from store_manager.services.unique_values import creation, lookups, row_changes, several_claims
 from store_manager.services.unique_values.columns import ClaimKey, UniqueColumn
@@ -111,7 +110,6 @@ SEARCH = Search(
     },
     read=words.readings_of_product,
 )
-legacy_search.keep_for(SEARCH)
 
 
 class _Products(UniqueResource[Product]):
@@ -169,7 +167,7 @@ class _Products(UniqueResource[Product]):
                 former_cost_rows.insert(
                     FormerCost(product_id=row.product_id, held_until=clocks.now(), cost=row.estimated_cost)
                 )
-            if row.estimated_cost is None and upgrades.TO_1_5.is_finished():
+            if row.estimated_cost is None:
                 _intend_first_values(row.product_id)
         return super().prepare_update(row, values | self._prepare_former_skus(row, row.replace(**values)))
 
@@ -349,7 +347,7 @@ def _claims_of_sku(sku: str) -> list[ClaimKey]:
 def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Product:
     """Change a product if it still has this version; None accepts any.
 
-    Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `OrdersOpen`, `UpgradeUnfinished`.
+    Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `OrdersOpen`.
     """
     shop.require_known(changes)
     if "tracked" in changes and changes["tracked"] != get(product_id).tracked:

@@ -5,13 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.models import product_details
 from store_manager.models.locations import MAIN
-from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED, USUAL_PRICE_PER
+from store_manager.models.products import BY_LOCATION, FIXED, USUAL_PRICE_PER
 from store_manager.money import round_amount
 from store_manager.services.catalogue import packs
 from store_manager.services.shop import kits, locations
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization, words
 
 if TYPE_CHECKING:
@@ -24,9 +22,6 @@ _SALE = ("sale_price", "sale_from", "sale_until")
 _BUYING = ("supplier", "supplier_sku", "pack_size", "purchase_cost")
 _OF_THE_CHAIN = ("price", *_SALE, "open_price", "tax_class", "category", "family", "cost", "tracked", *_BUYING)
 """The values that decide, at every location, how a product is bought and sold, and what its stock is worth."""
-
-_UNKNOWN_TO_1_0 = [name for name in DETAIL_DEFAULTS if name not in product_details.DEFAULTS]
-"""The details that the JSON of version 1.0.0 lacks. They can be set once the upgrade is finished."""
 
 _CLEARED_WITH = {
     "sale_price": ("sale_from", "sale_until"),
@@ -50,41 +45,24 @@ def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
 def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other, or hide a kit.
 
-    Raises `UpgradeUnfinished` for a detail or a change that older servers do not know, and `OperationNotAllowed`
-    for a price or a reorder level at a location where the caller may not work, or for a change of the whole chain.
+    Raises `OperationNotAllowed` for a price or a reorder level at a location where the caller may not work, or for a
+    change of the whole chain.
     """
-    new_details = _list_new_details(product, before)
-    _require_upgrades(product, new_details)
-    _require_known_locations(product, before, new_details)
+    _require_known_locations(product, before)
     _require_allowed_locations(product, before)
-    if before and product.sku != before.sku:
-        upgrades.TO_1_4.require_finished("Changing a SKU")
     errors = _list_errors(product, before)
     if errors:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
     kits.require_unused_codes(product, before)
 
 
-def _list_new_details(product: Product, before: Product | None) -> list[str]:
-    """Return the details that get a new value, of those that version 1.0.0 does not know."""
-    with_value = [name for name in _UNKNOWN_TO_1_0 if getattr(product, name) is not None]
-    return [name for name in with_value if getattr(product, name) != getattr(before, name, None)]
-
-
-def _require_upgrades(product: Product, new_details: list[str]) -> None:
-    if product.asks_for_note is not None:
-        upgrades.TO_1_4.require_finished("Setting `asks_for_note`")
-    if new_details:
-        upgrades.TO_1_1.require_finished(f"Setting `{new_details[0]}`")
-
-
-def _require_known_locations(product: Product, before: Product | None, new_details: list[str]) -> None:
+def _require_known_locations(product: Product, before: Product | None) -> None:
     """Raise `RequestInvalid` if a price or a reorder level is added for a location that does not exist."""
-    for name in new_details:
-        if name in BY_LOCATION:
-            former = getattr(before, name, None) or {}
-            for code in sorted(getattr(product, name).keys() - former.keys()):
-                locations.resolve(code, name, allows_closed=True)
+    for name in BY_LOCATION:
+        present = getattr(product, name) or {}
+        former = getattr(before, name, None) or {}
+        for code in sorted(present.keys() - former.keys()):
+            locations.resolve(code, name, allows_closed=True)
 
 
 def _require_allowed_locations(product: Product, before: Product | None) -> None:

@@ -16,7 +16,6 @@ from store_manager.models.products import Product
 from store_manager.models.suppliers import SupplierMatch
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -27,9 +26,7 @@ _CURSOR = re.compile(r"\d{1,9}")
 
 
 def remember(supplier: str, values: dict[str, Any]) -> None:
-    """Store a match, and create its supplier if that is new. Raises `ReferenceInvalid`, `UpgradeUnfinished`."""
-    if values.get("accepted_cost") is not None:
-        upgrades.TO_1_4.require_finished("An accepted cost")
+    """Store a match, and create its supplier if that is new. Raises `ReferenceInvalid`."""
     if values.get("product_id") and not products.find_named([{"product_id": values["product_id"]}])[0]:
         raise ReferenceInvalid("There is no such product.", [FieldError("product_id", "names no product on sale")])
     if not suppliers.find_named([supplier]):

@@ -32,7 +32,6 @@ from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.requests.paging import MAX_PORTION, Page, decode_cursor, encode_cursor
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization, words
 
 if TYPE_CHECKING:
@@ -89,9 +88,8 @@ INDEXED.index(
 def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplier:
     """Create a supplier. A retired one with this name comes back, with only these values.
 
-    Raises `SupplierExists`, `UpgradeUnfinished`; with an idempotency key also `KeyReused`.
+    Raises `SupplierExists`; with an idempotency key also `KeyReused`.
     """
-    upgrades.TO_1_1.require_finished("A supplier")
     now, request = clocks.now(), {"request_id": key and key.resource_id, "request_digest": key and key.digest}
     new = Supplier(supplier_id=id_of(values["name"]), created_at=now, updated_at=now, **request, **values)
     new = new.replace(updated_by=callers.caller_name(), version=1, change_id=uuid4())
@@ -160,7 +158,7 @@ def _has_words(name: str, typed: list[str]) -> bool:
 def change(supplier_id: UUID, changes: dict[str, Any], version: int | None) -> Supplier:
     """Change an active supplier if it still has this version; None accepts any.
 
-    Raises `SupplierNotFound`, `VersionStale`, and for another name `SupplierExists` or `UpgradeUnfinished`.
+    Raises `SupplierNotFound`, `VersionStale`, and for another name `SupplierExists`.
     """
     for _ in conditional.attempts():
         supplier = _require(supplier_rows.find(supplier_id, serial=True), supplier_id)
@@ -184,7 +182,6 @@ def _update(supplier: Supplier, values: dict[str, Any]) -> Supplier | None:
     """Write the next version of a supplier and return it; return None if the supplier has changed since it was read."""
     values = values | {"updated_at": clocks.now(), "updated_by": callers.caller_name()}
     if normalize_name(name := values.get("name", supplier.name)) != normalize_name(supplier.name):
-        upgrades.TO_1_2.require_finished("Another name for a supplier")
         _claim(name, supplier)
         with outcomes.preparing():
             metadata_rows.record(RENAMED_AT, clocks.now().isoformat())

@@ -6,7 +6,7 @@
 4. Take the steps of `personal_data.ERASED`. The last one empties the row, and removes the mark.
 
 The intent is never withdrawn. So recovery also removes a mail or a limit that a colleague added at the same moment.
-Before `TO_1_3` there is no intent: a repeated request or the audit's repair finishes a marked row.
+An older release may have left a marked row without an intent. A repeated request or the audit's repair finishes it.
 """
 
 from __future__ import annotations
@@ -28,7 +28,6 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
-from store_manager.services.system import upgrades
 from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
@@ -61,8 +60,7 @@ def _mark(user_id: UUID, version: int | None) -> None:
         check_version(user.version, version)
         accounts.require_settled(accounts.find(user_id, serial=True))
         _require_no_money_held(user_id)
-        if upgrades.TO_1_3.is_finished():
-            Intent(Scope.ERASING, user_id, clocks.now()).write()
+        Intent(Scope.ERASING, user_id, clocks.now()).write()
         if user_rows.change(user, {"erasure_begun_at": clocks.now(), "erasure_begun_by": callers.caller_name()}):
             return
     raise Contended("Other requests keep changing this user; nothing was changed.")

@@ -13,7 +13,6 @@ from store_manager.errors import Contended
 from store_manager.services.customers import users
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -41,11 +40,7 @@ def get(user_id: UUID) -> Note:
 
 
 def write(user_id: UUID, text: str, version: int | None) -> Note:
-    """Replace a note that still has this version; None accepts any.
-
-    Raises `UserNotFound`, `VersionStale`, `UpgradeUnfinished`.
-    """
-    upgrades.TO_1_5.require_finished("A note on a customer")
+    """Replace a note that still has this version; None accepts any. Raises `UserNotFound`, `VersionStale`."""
     return _replace(user_id, text, version)
 
 

@@ -14,7 +14,6 @@ from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import ERASURE_MARK, User
 from store_manager.services.access import callers
-from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.money import payment_references
 from store_manager.services.requests.paging import Page, read_page
@@ -56,7 +55,6 @@ SEARCH = Search(
     exact={"email": lambda text: [normalization.normalize_email(text)]},
     read=phones.readings_of_person,
 )
-legacy_search.keep_for(SEARCH)
 
 
 class _Users(UniqueResource[User]):

@@ -29,7 +29,7 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.services.events import watermark
 from store_manager.services.recovery import intent_kinds
 from store_manager.services.requests import paging
-from store_manager.services.system import past_upgrades, restores, upgrades
+from store_manager.services.system import past_upgrades, restores
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -69,9 +69,8 @@ class Page(NamedTuple):
 def read(cursor: str | None, limit: int = MAX_INTENTS, since: datetime | None = None) -> Page:
     """Return the events of up to `limit` changes after a cursor, or since a time (naive UTC).
 
-    With neither, return only the cursor to start from. Raises `UpgradeUnfinished`, `RequestInvalid`, `CursorExpired`.
+    With neither, return only the cursor to start from. Raises `RequestInvalid`, `CursorExpired`.
     """
-    upgrades.TO_1_1.require_finished("Reading events")
     restored_at = restores.find_time()
     restore = (restored_at.isoformat() if restored_at else "") + clock_reset_rows.find_mark()
     if since is not None:

@@ -14,7 +14,7 @@ from store_manager.models.events import KINDS, MAX_WEBHOOKS, Webhook
 from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.events import feed, http_sender
-from store_manager.services.system import restores, upgrades
+from store_manager.services.system import restores
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -56,8 +56,7 @@ def _show(row: Webhook, restored_at: datetime | None) -> Shown:
 
 
 def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> Shown:
-    """Add a webhook that gets these kinds, or all. Raises `UpgradeUnfinished`, `RequestInvalid`, `Conflict`."""
-    upgrades.TO_1_1.require_finished("Adding a webhook")
+    """Add a webhook that gets these kinds, or all. Raises `RequestInvalid`, `Conflict`."""
     http_sender.check_url(url, private_hosts)
     if len(webhook_rows.list_all()) >= MAX_WEBHOOKS:
         raise Conflict(f"A store can have {MAX_WEBHOOKS} webhooks. Delete one first.")

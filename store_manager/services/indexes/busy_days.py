@@ -2,7 +2,6 @@
 
 Each process counts what it lists in a scope on a day. After `QUIET_CHANGES`, it announces the day, and from then on
 uses the day's partitions. Readers read the months and the announced days, so either partition is right for any change.
-Servers of version 0.1.0 read only the months. So no day is announced until the upgrade is finished.
 """
 
 from __future__ import annotations
@@ -12,7 +11,6 @@ from datetime import date
 from functools import partial
 
 from store_manager.dao import changes as change_rows
-from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.utils import parallel
 
@@ -39,6 +37,5 @@ def count_change(scope: str, day: date) -> bool:
 
 
 def _announce(scope_day: tuple[str, date]) -> None:
-    if not metadata_rows.find(metadata_rows.UPGRADE_BEGUN) or metadata_rows.find(metadata_rows.UPGRADE_FINISHED):
-        change_rows.announce_day(*scope_day)
-        _announced.value.add(scope_day)
+    change_rows.announce_day(*scope_day)
+    _announced.value.add(scope_day)

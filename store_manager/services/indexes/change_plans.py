@@ -20,7 +20,6 @@ from store_manager.models.changes import PLANNED_COLUMNS, Change, PlannedChange
 from store_manager.models.intents import Scope
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import outcomes
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -69,10 +68,8 @@ def make_edit(change: Change | None, former_id: UUID | None, write: Callable[[UU
     return make(change, partial(write, plan_id), plan_id=plan_id)
 
 
-def store(change: Change, **where: object) -> UUID | None:
-    """Store the plan of a change with its intent, and return its id. There is none while servers of 1.2.0 may run."""
-    if not upgrades.TO_1_3.is_finished():
-        return None
+def store(change: Change, **where: object) -> UUID:
+    """Store the plan of a change with its intent, and return its id."""
     listed = {name: getattr(change, name) for name in PLANNED_COLUMNS}
     plan = PlannedChange(**{"plan_id": uuid4(), **where}, **listed, planned_at=clocks.now())
     with outcomes.preparing():

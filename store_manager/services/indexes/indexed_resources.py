@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from store_manager.dao.listings import ListingTable
     from store_manager.database.queries import BatchPart
     from store_manager.models.base import StoreModel
-    from store_manager.services.system.upgrades import Upgrade
 
 T = TypeVar("T")
 
@@ -44,8 +43,6 @@ class Index(Generic[T]):
     of_unlisted: bool
     columns: tuple[str, ...]
     """If given, the rows depend only on these. A change of other columns then does not compute the rows."""
-    complete_after: Upgrade | None
-    """If given, older servers do not write the rows. The audit demands them only once this upgrade is finished."""
 
 
 @dataclass(eq=False)
@@ -78,10 +75,9 @@ class IndexedResource(Generic[T]):
         is_exact: bool = True,
         of_unlisted: bool = False,
         columns: tuple[str, ...] = (),
-        complete_after: Upgrade | None = None,
     ) -> None:
         """Declare an index by the rows that a listed resource needs, or with `of_unlisted`, any resource."""
-        self.indexes.append(Index(table, rows_of, is_exact, of_unlisted, columns, complete_after))
+        self.indexes.append(Index(table, rows_of, is_exact, of_unlisted, columns))
 
     def listing(self, table: ListingTable, scopes_of: Callable[[T], Iterable[str]]) -> None:
         """Declare a listing by the scopes in which a resource stands, in the order of creation."""
@@ -103,11 +99,6 @@ class IndexedResource(Generic[T]):
     def rows_of(self, resource: T, table: IndexTable | None = None) -> list[IndexRow]:
         """Return the rows that a resource needs in all indexes, or in one table."""
         return self._rows_in([index for index in self.indexes if table in (None, index.table)], resource)
-
-    def required_rows_of(self, resource: T) -> list[IndexRow]:
-        """Return the rows that a resource must have, whichever server has written it."""
-        complete = [one for one in self.indexes if one.complete_after is None or one.complete_after.is_finished()]
-        return self._rows_in(complete, resource)
 
     def _rows_in(self, some: list[Index[T]], resource: T) -> list[IndexRow]:
         is_listed = self.is_listed(resource)

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 from store_manager.dao import order_search as order_search_rows
 from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.order_money import EntryKind
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import fold
 
 if TYPE_CHECKING:
@@ -55,25 +54,16 @@ def _terms_of_codes(order: Order) -> set[str]:
     return terms
 
 
-def rows_of_codes(order: Order) -> list[IndexRow]:
-    """Return the rows for an order's references and the notes of its lines, which servers of 1.4.0 write too."""
-    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, _terms_of_codes(order))
-
-
-def rows_of_note(order: Order) -> list[IndexRow]:
-    """Return the further rows for an order's own note. There are none while 1.3.0 must restore the backups."""
-    return list_note_rows(order) if order.head.note and upgrades.TO_1_4.is_finished() else []
-
-
-def list_note_rows(order: Order) -> list[IndexRow]:
-    """Return the further rows of an order that has a note, whatever upgrade is unfinished."""
-    terms = _terms_of_note(order.head.note) - _terms_of_codes(order)
-    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, terms)
+def _terms_of(order: Order, *, with_note: bool) -> set[str]:
+    terms = _terms_of_codes(order)
+    if with_note and order.head.note:
+        terms |= _terms_of_note(order.head.note)
+    return terms
 
 
 def rows_of(order: Order) -> list[IndexRow]:
     """Return the rows that an order needs in the index."""
-    return [*rows_of_codes(order), *rows_of_note(order)]
+    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, _terms_of(order, with_note=True))
 
 
 def choose_terms(typed: str) -> set[str]:
@@ -83,7 +73,5 @@ def choose_terms(typed: str) -> set[str]:
 
 def matches(order: Order, typed: str, *, with_note: bool) -> bool:
     """Tell whether an order has a search text as one term, or each of its words. `with_note` counts its own note."""
-    terms = _terms_of_codes(order)
-    if with_note and order.head.note:
-        terms |= _terms_of_note(order.head.note)
+    terms = _terms_of(order, with_note=with_note)
     return term_of(typed) in terms or terms.issuperset(_split(typed))

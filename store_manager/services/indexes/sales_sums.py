@@ -80,7 +80,7 @@ def note_change(placed_at: datetime) -> None:
     now = clocks.now()
     containing = periods.containing(placed_at)
     if now > containing[-1].end + CLOSED_AFTER:
-        keys = [NoteKey(one.length, one.span, by, one.start) for one in containing for by in Dimension]
+        keys = [NoteKey(one.length, one.span, one.start) for one in containing]
         sum_rows.note_change(keys, changed_at=now + MAX_CLOCK_SKEW)
 
 
@@ -165,14 +165,12 @@ class Reading:
     What locations share is read only once.
     """
 
-    def __init__(self, start: datetime, end: datetime, *, in_background: bool = False, takes_over: bool = True) -> None:
-        self.start, self.end, self.in_background, self._takes_over = start, end, in_background, takes_over
+    def __init__(self, start: datetime, end: datetime, *, in_background: bool = False) -> None:
+        self.start, self.end, self.in_background = start, end, in_background
         self.now = clocks.now()
         self.closed = _closed_at(self.now)
         self.days = sum_rows.find_days(start.date(), end.date())
         self.left: set[Period] = set()
-        self.locations: set[str] = set()
-        """Whose sums it will read. Each of them gets a day that is taken over, even if it sold nothing."""
         self._changed_days = _find_changed_days(self.days)
         self._changed_quarter_hours: dict[date, dict[datetime, datetime]] = {}
         self._sellers: dict[tuple[Dimension, Period], set[str] | None] = {}
@@ -326,8 +324,7 @@ class Reading:
         at_once = DAYS_AT_ONCE if missing and missing[0].length is Length.DAY else 1
         for first in range(0, len(missing), at_once):
             some = missing[first : first + at_once]
-            taken = self._take_over(subject, some)
-            made = {period: Sum() for period in some if period not in taken}
+            made = {period: Sum() for period in some}
             whole_of = {part: period for period in made for part in period.split()}
             for part, one in self._read(subject, list(whole_of)):
                 made[whole_of[part]].add(one)
@@ -338,7 +335,7 @@ class Reading:
             self._keep(
                 NewSum(subject.place_of(period), sales_totals.encode(totals)) for period, totals in final.items()
             )
-            yield from ((period, taken.get(period) or made[period]) for period in some)
+            yield from made.items()
 
     def _make_quarter_hours(self, subject: Subject, missing: list[Period]) -> dict[Period, Sum]:
         """Return the sums of those quarter-hours that have sales, and keep them for all locations and dimensions."""
@@ -347,8 +344,6 @@ class Reading:
         if subject.location != ALL:
             sellers = self.find_sellers(subject.dimension, missing)
             missing = [period for period, codes in sellers.items() if not codes or subject.location in codes]
-        made |= self._take_over(subject, missing)
-        missing = [period for period in missing if period not in made]
         for portion in self.list_portions(missing) if missing else ():
             is_shared = self.in_background and portion.placed_at
             found = self._share(subject, portion) if is_shared else self._sum(portion)
@@ -387,27 +382,6 @@ class Reading:
         codes = self.find_sellers(subject.dimension, [quarter_hour])[quarter_hour]
         return bool(codes and subject.location not in codes) or bool(self._find_valid(subject, [quarter_hour]))
 
-    def _take_over(self, subject: Subject, missing: list[Period]) -> dict[Period, Sum]:
-        """Return the sums of those days or quarter-hours that version 1.1.0 has summed, and keep each location's."""
-        if not missing or missing[0].length is Length.MONTH or not self._takes_over:
-            return {}
-        length, dimension, taken = missing[0].length, subject.dimension, {}
-        by_start, spans = {period.start: period for period in missing}, (period.span for period in missing)
-        for row in sum_rows.walk_former(length, spans, dimension, missing[0].start, missing[-1].end):
-            period = by_start.get(row.start)
-            if not period or row.summed_at <= self._changed_at(period) or self._has_just_changed(period):
-                continue
-            if parts := sum_rows.read_former_parts(length, dimension, row):
-                sold = _with_total(_split_former(dimension, sales_totals.decode(parts)))
-                idle: dict[str, Totals] = {
-                    code: {} for code in (subject.location, *self.locations) if length is Length.DAY
-                }
-                self._keep(_list_rows(period, dimension, idle | sold))
-                self._sellers.pop((dimension, period), None)
-                taken[period] = Sum(sold.get(subject.location, {}))
-                self._advance(period)
-        return taken
-
     def _keep(self, sums: Iterable[NewSum]) -> None:
         """Store these sums, if the database responds and their orders were read at a safe level."""
         if context.current().read_level in SAFE_LEVELS:
@@ -428,15 +402,6 @@ def _find_changed_days(days: set[date]) -> dict[date, datetime]:
     """Return when the days in the months of these days last changed, if they did after they had begun to close."""
     changes = sum_rows.find_changes(Length.DAY, sorted({day.replace(day=1) for day in days}))
     return {start.date(): changed_at for start, changed_at in changes.items()}
-
-
-def _split_former(dimension: Dimension, former: Totals) -> dict[str, Totals]:
-    """Return a sum of version 1.1.0 by location. There, the keys of a branch begin with its code and a slash."""
-    sold: dict[str, Totals] = defaultdict(dict)
-    for key, one in former.items():
-        location, _, plain = str(key).rpartition("/")
-        sold[location or MAIN][int(plain) if dimension is Dimension.TIME else plain] = one
-    return sold
 
 
 def _with_total(sold: dict[str, Totals]) -> dict[str, Totals]:
@@ -479,7 +444,7 @@ def find_wrong_months(location: str, year: date) -> Iterator[tuple[Subject, Peri
     for subject in (Subject(location, dimension) for dimension in Dimension):
         bounds = sum_rows.list_periods(location, Length.MONTH, year, subject.dimension)
         if stored := [Period(Length.MONTH, *at) for at in bounds]:
-            reading = Reading(stored[0].start, max(period.end for period in stored), takes_over=False)
+            reading = Reading(stored[0].start, max(period.end for period in stored))
             for period, parts in reading.read_stored(subject, stored):
                 if _differs(parts, reading.read_whole(subject, period.split())):
                     yield subject, period
@@ -510,7 +475,7 @@ def _compare(reading: Reading, locations: list[str], again: dict[Period, _Sales]
 
 
 def _differs(parts: list[str], again: Sum) -> bool:
-    """Compare the figures. A sum of version 1.1.0 does not tell which location used the latest name of a product."""
+    """Compare the figures. A stored sum that was split from one of version 1.1.0 may name a product differently."""
     stored, made = sales_totals.decode(parts), again.totals
     return again.is_final and (
         stored.keys() != made.keys()
@@ -549,7 +514,6 @@ def _make_month(middle: datetime, timezones: Mapping[str, tzinfo]) -> bool:
     """Make each location's sums of the month around this time. Returns False if another process has a part of it."""
     whole = periods.month_of(middle, UTC)
     reading = Reading(whole.start - DAY, whole.end + DAY, in_background=True)
-    reading.locations.update(timezones)
     for number, (code, timezone) in enumerate(timezones.items() if reading.days else ()):
         month = periods.month_of(middle, timezone)
         wanted = periods.cut(month.start, min(month.end, reading.closed), timezone)
