@@ -401,7 +401,7 @@ def _advance(
     """Write the next, unsettled version with these columns, these additional items of maps, and these entries.
 
     Entries are stored only once the other columns no longer imply them. So an order that uses no till, card or partial
-    payment keeps the form that version 0.1.0 reads and writes. `keeps_settled` is for an order that was never settled.
+    payment has the short form, without entries. `keeps_settled` is for an order that was never settled.
     """
     head = order.head
     if entries and entries[-1].completes:

@@ -12,7 +12,6 @@ from flask import after_this_request, request
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ResourceState
 from store_manager.services.requests import till_notes
-from store_manager.services.system import upgrades
 from store_manager.services.till_records import records
 
 if TYPE_CHECKING:
@@ -33,12 +32,8 @@ def add_to_response() -> None:
 
 
 def note_customer(user: User) -> None:
-    """Add the record of a new customer, if the till asks for those. A server of version 1.1.0 could not read it."""
-    if (
-        request.environ.get(ENVIRON_KEY) == WITH_CUSTOMERS
-        and user.state == ResourceState.ACTIVE
-        and upgrades.TO_1_2.is_finished()
-    ):
+    """Add the record of a new customer, if the till asks for those."""
+    if request.environ.get(ENVIRON_KEY) == WITH_CUSTOMERS and user.state == ResourceState.ACTIVE:
         till_notes.add(user)
 
 

@@ -87,7 +87,7 @@ class Handover:
 
     def encode(self) -> str:
         """Return everything but the number as JSON."""
-        items = [  # without taxes, an item has the five members that version 0.1.0 expects
+        items = [  # without taxes, an item has five members
             [one.line, one.product_id, one.quantity, one.restock, one.refund, *([one.taxes] if one.taxes else [])]
             for one in self.items
         ]

@@ -158,4 +158,4 @@ class JournalSum(StoreModel):
     changed_at = columns.DateTime()
     untaxed = columns.Decimal()
     untaxed_at = columns.DateTime()
-    """Equals `summed_at`, unless a server of version 1.0.0 has stored the sum, without `untaxed`."""
+    """Equals `summed_at` in a complete sum. In one that version 1.0.0 has stored, `untaxed` is missing or outdated."""

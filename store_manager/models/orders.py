@@ -248,7 +248,7 @@ class OrderRow(VersionedModel):
     A return without a sale has a negative one, once a late cost has changed what it brought into the stock.
     """
     indexes_payments = hidden(columns.Boolean(static=True))
-    """Whether the references of its payments are in the search index. Servers before 1.4.0 do not write them there."""
+    """Whether the references of its payments are in the search index. Null if the order predates that index."""
     promises: columns.List[tuple[UUID, datetime, int]] = hidden(
         FrozenList(columns.Tuple(columns.UUID(), columns.DateTime(), columns.BigInt()), static=True, default=None)
     )
@@ -771,7 +771,3 @@ class RecoveryCheckpoint(StoreModel):
     purpose = columns.Text(partition_key=True)
     shard = columns.TinyInt(partition_key=True)
     position = columns.Text()
-
-
-OpenOrderListing, OpenOrderListingDirectory = OrdersByStatus, OrdersByStatusDirectory
-"""The released names of these Models."""

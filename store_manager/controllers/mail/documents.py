@@ -20,7 +20,6 @@ from store_manager.services.money import receipts
 from store_manager.services.orders import invoices, lifecycle, quotes, waiting
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -45,9 +44,8 @@ def compose_receipt(
 def compose_order_ready(order_id: UUID, to: str | None = None, lang: str | None = None) -> dict[str, Any]:
     """Return the columns of the mail that says that an order is ready.
 
-    Raises `UpgradeUnfinished`, `OrderNotFound`, `OrderStateConflict`, `RequestInvalid`.
+    Raises `OrderNotFound`, `OrderStateConflict`, `RequestInvalid`.
     """
-    upgrades.TO_1_5.require_finished("The e-mail that an order is ready")
     order = lifecycle.get(order_id)
     waiting.require_open_and_ready(order)
     settings = shop.current()
@@ -69,8 +67,7 @@ def compose_invoice(number: str, to: str | None = None, lang: str | None = None)
 
 
 def compose_quote(basket: Basket, to: str | None, lang: str | None) -> dict[str, Any]:
-    """Return the columns of a quote's mail. Raises `UpgradeUnfinished`, and what pricing the basket raises."""
-    upgrades.TO_1_2.require_finished("A quote by e-mail")
+    """Return the columns of a quote's mail. Raises what pricing the basket raises."""
     quote = invoices.quote(basket)
     language, recipient = lang or quote.language, _address_customer(basket.user_id, to)
     mail = _describe(invoice_documents.render_page(quote, language), language, quote.seller.name)

@@ -8,7 +8,7 @@ from flask_restx import Namespace
 
 from store_manager.controllers.orders.order_inputs import ADDRESS_NEW, require_own_order
 from store_manager.controllers.orders.order_responses import ORDER
-from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, UpgradeUnfinished, UserNotFound
+from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, UserNotFound
 from store_manager.http.operations import READS_OTHER, Answer, StoreResource, answer, endpoint, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Representation, shown_fields
@@ -65,7 +65,7 @@ class Address(StoreResource):
         {200: Answer("The order", ORDER)},
         body=ADDRESS_NEW,
         needs=CLERK,
-        refuses=(OrderNotFound, OrderStateConflict, UpgradeUnfinished),
+        refuses=(OrderNotFound, OrderStateConflict),
     )
     def put(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
         """Give an order a delivery address, or replace it, until all goods are handed over.

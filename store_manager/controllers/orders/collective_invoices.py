@@ -13,7 +13,6 @@ from store_manager.errors import (
     InvoiceExists,
     OrderNotFound,
     SaleDoesNotFit,
-    UpgradeUnfinished,
     UserNotFound,
 )
 from store_manager.http.contexts import store
@@ -150,7 +149,7 @@ class CollectiveInvoices(StoreResource):
         },
         body=COLLECTIVE_INVOICE_NEW,
         needs=CLERK,
-        refuses=(UserNotFound, OrderNotFound, SaleDoesNotFit, InvoiceExists, InvoiceDetailsMissing, UpgradeUnfinished),
+        refuses=(UserNotFound, OrderNotFound, SaleDoesNotFit, InvoiceExists, InvoiceDetailsMissing),
     )
     def post(self, user_id: UUID, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Issue one invoice for several sales on a customer's account.

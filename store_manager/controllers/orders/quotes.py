@@ -14,7 +14,7 @@ from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.invoices import PRINT_QUERY
 from store_manager.controllers.orders.order_responses import NUMBER, OPTIONAL
 from store_manager.controllers.shop.barcode_images import draw_for_label
-from store_manager.errors import QuoteNotFound, QuoteStateConflict, ReferenceInvalid, TotalChanged, UpgradeUnfinished
+from store_manager.errors import QuoteNotFound, QuoteStateConflict, ReferenceInvalid, TotalChanged
 from store_manager.http import vocabularies
 from store_manager.http.access import require_price_change
 from store_manager.http.contexts import store
@@ -169,7 +169,7 @@ class Quotes(StoreResource):
         {201: Answer("The saved quote", QUOTE, located=True)},
         body=QUOTE_NEW,
         needs=CLERK,
-        refuses=(ReferenceInvalid, TotalChanged, QuoteStateConflict, UpgradeUnfinished),
+        refuses=(ReferenceInvalid, TotalChanged, QuoteStateConflict),
     )
     def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Promise the prices of a basket until a last day. This reserves nothing.

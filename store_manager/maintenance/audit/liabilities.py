@@ -45,7 +45,7 @@ def find_shortfall(order: Order, booked: list[Booking]) -> tuple[Decimal, ...]:
 def is_from_before_the_upgrade(order: Order) -> bool:
     """Tell whether an older server may have booked a payment of this order that only names a card."""
     return any(
-        KINDS[kind].payment_gate.was_unfinished_at(order.terms.received_at or one.at)
+        KINDS[kind].debited_since.was_unfinished_at(order.terms.received_at or one.at)
         for one in order.entries
         if one.kind == EntryKind.PAYMENT and not one.card_id and (kind := methods.card_method(one.method))
     )

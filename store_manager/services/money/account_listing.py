@@ -1,7 +1,6 @@
 """The listing of accounts, which finds the debts without a scan of all cards.
 
-An account is listed before it is opened, and stays listed. Servers of 1.4.0 list none. So the cards are scanned until
-the upgrade is finished, and its last step lists what those servers have opened.
+An account is listed before it is opened, and stays listed.
 """
 
 from __future__ import annotations
@@ -17,15 +16,12 @@ from store_manager.dao.versioned import MAX_KEYS
 from store_manager.models.gift_cards import CustomerAccount
 from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.requests import outcomes
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
     from uuid import UUID
 
     from store_manager.models.gift_cards import Card
-
-CARDS_PER_READ = 1_000
 
 
 class _Head(NamedTuple):
@@ -44,11 +40,7 @@ def _find(card_id: UUID, *, serial: bool = False) -> CustomerAccount | None:
 INDEXED = IndexedResource[CustomerAccount](
     "accounts", CustomerAccount, _find, card_rows.find_accounts, head_of=lambda account: _Head(account.card_id)
 )
-INDEXED.index(
-    card_rows.ACCOUNT_LISTING,
-    lambda account: [card_rows.listing_row_of(account.card_id)],
-    complete_after=upgrades.TO_1_5,
-)
+INDEXED.index(card_rows.ACCOUNT_LISTING, lambda account: [card_rows.listing_row_of(account.card_id)])
 
 
 def add(card: Card) -> None:
@@ -63,15 +55,8 @@ def add_among(card_ids: Iterable[UUID]) -> None:
     INDEXED.add_all(card_rows.find_accounts(card_ids).values())
 
 
-def walk(after: UUID | None = None) -> Iterator[Card]:
-    """Yield the accounts that follow this card in the order of their tokens.
-
-    Until the upgrade is finished, it also yields all other cards, so that a caller can stop between any two reads.
-    """
-    return _walk_listed(after) if upgrades.TO_1_5.is_finished() else _scan_cards(after)
-
-
-def _walk_listed(after: UUID | None) -> Iterator[Card]:
+def walk(after: UUID | None = None) -> Iterator[CustomerAccount]:
+    """Yield the accounts that follow this card in the order of their tokens."""
     following = [one for one in card_rows.list_account_ids() if after is None or _token_of(one) > _token_of(after)]
     for ids in chunks.split(sorted(following, key=_token_of), MAX_KEYS):
         found = card_rows.find_accounts(ids)
@@ -80,9 +65,3 @@ def _walk_listed(after: UUID | None) -> Iterator[Card]:
 
 def _token_of(card_id: UUID) -> int:
     return int(Murmur3Token.hash_fn(card_id.bytes))
-
-
-def _scan_cards(after: UUID | None) -> Iterator[Card]:
-    while cards := card_rows.list_cards(after, CARDS_PER_READ):
-        yield from cards
-        after = cards[-1].card_id

@@ -28,7 +28,6 @@ from store_manager.services.money import (
     shifts,
 )
 from store_manager.services.shop import locations, shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -81,23 +80,14 @@ def set_terms(
 ) -> CustomerAccount:
     """Open an account or change it. The days to pay, and their start, stay unless they are given. Idempotent.
 
-    Raises `UpgradeUnfinished`, and `OperationNotAllowed` unless the caller may work at all locations.
+    Raises `OperationNotAllowed` unless the caller may work at all locations.
     """
     locations.require_everywhere()
-    upgrades.TO_1_2.require_finished("A customer account")
     known = find(user_id, serial=True) or CustomerAccount.empty_for(user_id)
     terms = {"account_of": user_id, "due_days": known.due_days if due_days is None else due_days}
-    if due_from_month_end:
-        upgrades.TO_1_5.require_finished("Counting the days to pay from the month's end")
     if due_from_month_end is not None:
         terms["due_from_month_end"] = due_from_month_end or None
-
-    def build(account: CustomerAccount) -> CardOperation:
-        if limit < account.debt:
-            upgrades.TO_1_3.require_finished("A limit below the debt")
-        return account.plan_limit(limit)
-
-    _book(known.with_limit(limit).replace(**terms), f"limit {uuid4()}", build, **terms)
+    _book(known.with_limit(limit).replace(**terms), f"limit {uuid4()}", lambda card: card.plan_limit(limit), **terms)
     return _get(user_id)
 
 
@@ -132,11 +122,11 @@ def take_payment(
 ) -> payouts.Payout:
     """Take a payment towards the debt or what was written off, once for each id. Only cash that clears one is rounded.
 
-    `digest` identifies the request and its caller. Raises `KeyReused`, `RequestInvalid`, `UpgradeUnfinished`.
+    `digest` identifies the request and its caller. Raises `KeyReused`, `RequestInvalid`.
     """
     _require_money(method)
     known, settings, call_id = _get(user_id), shop.current(till=till), uuid4()
-    _prepare_reference(user_id, reference)
+    payment_references.add(user_id, reference)
     shift, step = shifts.current(till) if till else None, settings.cash_step if methods.is_cash(method) else None
 
     def build(account: CustomerAccount) -> CardOperation:
@@ -144,7 +134,6 @@ def take_payment(
         if amount > account.debt:
             unpaid += open_items.sum_written_off(gift_cards.history(account.card_id, serial=True))
             _require_owed(unpaid, amount)
-            upgrades.TO_1_3.require_finished("A payment of what was written off")
         if step and amount < unpaid and amount % step:
             raise field_error("amount", f"must be a multiple of {step}: only cash that clears the debt is rounded")
         entry = payouts.PayoutEntry(
@@ -174,7 +163,7 @@ def take_payment(
 def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
     """Pay a payment back by its own method and till, so that it is owed again, whatever the limit is. Idempotent.
 
-    Raises `NotFound`, `OperationNotAllowed`, and `InsufficientBalance` past the limit while older servers may run.
+    Raises `NotFound`, `OperationNotAllowed`.
     """
     _read_payment(user_id, payment_id)
 
@@ -189,13 +178,12 @@ def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
 def correct_payment(user_id: UUID, payment_id: UUID, method: str, reference: str | None = None) -> CustomerAccount:
     """Move a payment to another method or `reference`, in the present shift of its till, as for a sale. Idempotent.
 
-    Raises `NotFound`, `OperationNotAllowed`, `RequestInvalid`, `UpgradeUnfinished`.
+    Raises `NotFound`, `OperationNotAllowed`, `RequestInvalid`.
     """
     _require_money(method)
-    upgrades.TO_1_3.require_finished("The correction of a debt's payment")
     found, known = _read_payment(user_id, payment_id), _get(user_id)
     first, wrong = Entry.decode(found[0].payout), Entry.decode(found[-1].payout)
-    _prepare_reference(user_id, reference)
+    payment_references.add(user_id, reference)
 
     def is_right(operation: CardOperation) -> bool:
         has_method = methods.key(Entry.decode(operation.payout).method) == methods.key(method)
@@ -222,12 +210,6 @@ def correct_payment(user_id: UUID, payment_id: UUID, method: str, reference: str
         if not is_right(done):
             raise Contended("Another request has just corrected this payment.")
     return _get(user_id)
-
-
-def _prepare_reference(user_id: UUID, reference: str | None) -> None:
-    if reference:
-        upgrades.TO_1_5.require_finished("A reference for the payment of a debt")
-        payment_references.add(user_id, reference)
 
 
 def _read_payment(user_id: UUID, payment_id: UUID) -> list[CardOperation]:
@@ -282,10 +264,9 @@ def write_off(
 def reverse_write_off(user_id: UUID, write_off_id: UUID) -> CustomerAccount:
     """Undo a write-off, so that what was not paid or returned since is owed again. Idempotent.
 
-    Raises `NotFound`, `UpgradeUnfinished`, and `OperationNotAllowed` as `write_off`.
+    Raises `NotFound`, and `OperationNotAllowed` as `write_off`.
     """
     locations.require_allowed(MAIN)
-    upgrades.TO_1_3.require_finished("Undoing a write-off")
     name = f"write-off {write_off_id}"
     if card_rows.find_operation(CustomerAccount.id_for(user_id), name) is None:
         raise NotFound(f"The account has no write-off {write_off_id}.")

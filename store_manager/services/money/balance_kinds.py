@@ -12,7 +12,7 @@ from store_manager.models.gift_cards import (
     GiftCard,
     PointsBalance,
 )
-from store_manager.services.system.upgrades import TO_1_1, TO_1_2, Upgrade
+from store_manager.services.system import past_upgrades
 
 
 class BalanceKind(NamedTuple):
@@ -22,9 +22,8 @@ class BalanceKind(NamedTuple):
     noun: str
     journal_account: str
     voided_account: str = "voided_balances"
-    payment_gate: Upgrade = TO_1_1
-    """Older servers accept the method, and debit nothing."""
-    import_gate: Upgrade = TO_1_1
+    debited_since: past_upgrades.PastUpgrade = past_upgrades.TO_1_1
+    """A payment from before the end of this upgrade may name the method, and have debited nothing."""
     must_be_opened: bool = False
     shares_goods_with: tuple[str, ...] = ()
     """With these kinds, it pays at most the price of the goods. More store credit than that counts as a payout."""
@@ -41,7 +40,6 @@ KINDS = {
         PointsBalance,
         "balance of points",
         "loyalty_points",
-        import_gate=TO_1_2,  # a server of 1.1.0 would show them as a refund, and its undo would leave them
         shares_goods_with=(ACCOUNT,),
         no_payout="This card holds loyalty points. They pay for goods, and are never paid out.",
         no_chosen_refund="what was paid in points goes back as points by itself",
@@ -52,8 +50,7 @@ KINDS = {
         "account",
         "receivables",
         voided_account="bad_debts",
-        payment_gate=TO_1_2,
-        import_gate=TO_1_2,
+        debited_since=past_upgrades.TO_1_2,
         must_be_opened=True,
         shares_goods_with=(POINTS, STORE_CREDIT),
         no_void="This card is a customer's account. Write its debt off instead.",

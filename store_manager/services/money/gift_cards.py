@@ -38,7 +38,6 @@ from store_manager.services.indexes import change_plans
 from store_manager.services.money import account_listing, money_changes, open_items
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.requests import outcomes, till_notes
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -67,9 +66,8 @@ def issue() -> tuple[Card, str]:
 def replace_code(card_id: UUID) -> tuple[Card, str]:
     """Give a gift card a new code, and return both. Its earlier codes stop working.
 
-    Raises `ApprovalInvalid`, `GiftCardNotFound`, also for store credit, and `UpgradeUnfinished`.
+    Raises `ApprovalInvalid`, and `GiftCardNotFound`, also for store credit.
     """
-    upgrades.TO_1_1.require_finished("Replacing the code of a gift card")
     if not get(card_id).is_gift_card:
         raise GiftCardNotFound("This card is store credit, points or an account, so it has no code.")
     code = _make_code()
@@ -262,9 +260,8 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
             change_plans.try_to_list(money_changes.describe_operation(card, found))
             return found
         new = build(card)
-        # An account with open items may pass its limit. Servers of version 1.2.0 know neither.
-        has_open_items = card.kind == ACCOUNT and upgrades.TO_1_3.is_finished()
-        if not has_open_items:
+        has_open_items = card.kind == ACCOUNT
+        if not has_open_items:  # an account may pass its limit
             _require_covered(card, new.amount)
         new = new.replace(card_id=card_id, operation=key, balance_after=card.balance + new.amount)
         held = (card.held or ZERO) + new.held if new.held else card.held

@@ -25,7 +25,6 @@ from store_manager.models.gift_cards import (
 from store_manager.money import ZERO
 from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.money.balance_kinds import KINDS
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -70,7 +69,7 @@ def is_new(opening: Opening) -> bool:
 def bring_in(opening: Opening, import_id: UUID) -> bool:
     """Add a balance to its card and to the journal, once. Return false if another import has done that.
 
-    Raises `UpgradeUnfinished`, and `RequestInvalid` for a code that collides or money that differs from the first.
+    Raises `RequestInvalid` for a code that collides or money that differs from the first.
     """
     _require_valid(opening)
     gift_cards.create(_build_card(opening))
@@ -151,7 +150,6 @@ def _is_standing(openings: list[CardOperation]) -> bool:
 
 
 def _require_valid(opening: Opening) -> None:
-    KINDS[opening.kind].import_gate.require_finished("An opening balance")
     if (opening.code is None) == (opening.user_id is None):
         raise field_error("code", "is required for a gift card, and must be left out for store credit")
     if opening.code is not None and not (
@@ -160,10 +158,8 @@ def _require_valid(opening: Opening) -> None:
         raise field_error("code", f"must have 1 to {MAX_CODE_LENGTH} characters")
     if opening.amount <= 0:
         raise field_error("balance", "must be more than 0")
-    if opening.invoices:
-        upgrades.TO_1_3.require_finished("An imported invoice")
-        if opening.amount != (total := sum(one.amount for one in opening.invoices)):
-            raise field_error("balance", f"must be {total}, the sum of the open invoices")
+    if opening.invoices and opening.amount != (total := sum(one.amount for one in opening.invoices)):
+        raise field_error("balance", f"must be {total}, the sum of the open invoices")
 
 
 def _require_same_card(card: Card, opening: Opening) -> None:

@@ -21,7 +21,6 @@ from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.money import shifts
 from store_manager.services.requests import till_notes
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -34,9 +33,8 @@ MAX_AGE = timedelta(days=30)
 def correct(till: str, number: int, *, counted: Decimal, note: str, left_in_drawer: Decimal | None = None) -> Shift:
     """Give a closing its right count, and return its stored shift. The same correction may be sent again.
 
-    Raises `ShiftNotFound`, `UpgradeUnfinished`, `RequestInvalid`, and `Conflict` without a recent count.
+    Raises `ShiftNotFound`, `RequestInvalid`, and `Conflict` without a recent count.
     """
-    upgrades.TO_1_4.require_finished("The correction of a closing")
     closed = shifts.get(till, number, serial=True)
     if closed.counted is None:
         raise Conflict(f"Shift {number} of the till {till} has no count to correct.")

@@ -47,7 +47,6 @@ from store_manager.services.money import journal, money_changes, summaries
 from store_manager.services.money.bookings import TILL, Booking, Position
 from store_manager.services.requests import optimistic_locking, outcomes, till_notes
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -318,7 +317,7 @@ def _add_receipt(shift: Shift, booking: Booking, printed: int | None = None) -> 
 def _describe_late_cash(shift: Shift, moved_at: datetime, cash: Decimal) -> Figures:
     """Return the figures of cash that changed hands before a shift began. By default, it is the previous one's."""
     figures = Figures().add(Figure.LATE_CASH, cash)
-    if cash and upgrades.TO_1_1.is_finished():  # the audit of version 1.0.0 would call these figures wrong
+    if cash:
         origin = 1 + bisect_right(range(2, shift.shift), moved_at, key=partial(began_at, shift.till))
         figures.add(Figure.LATE_CASH_OF, cash, str(origin)).add(Figure.LATE_CASH_OF, -cash, str(shift.shift - 1))
     return figures

@@ -14,7 +14,6 @@ from store_manager.money import ZERO
 from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -23,11 +22,10 @@ if TYPE_CHECKING:
 def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = None) -> Card:
     """Void all that a card has, including what is held, once for each key. Return the card.
 
-    Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `UpgradeUnfinished`, and
+    Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, and
     `OperationNotAllowed` unless the caller may work at the main location, where it is booked.
     """
     locations.require_allowed(MAIN)
-    upgrades.TO_1_1.require_finished("Voiding a card")
     card, operation = gift_cards.get(card_id), f"void {key.resource_id if key else uuid4()}"
     if reason := KINDS[card.kind].no_void:
         raise GiftCardNotFound(reason)

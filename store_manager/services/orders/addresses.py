@@ -26,7 +26,6 @@ from store_manager.services.orders import lifecycle, settling, unused_addresses
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -43,8 +42,7 @@ class Delivery(NamedTuple):
 
 
 def build(parts: Mapping[str, Any]) -> OrderAddress:
-    """Return an address that belongs to no order yet, without needless spaces. Raises `UpgradeUnfinished`."""
-    upgrades.TO_1_5.require_finished("A delivery address")
+    """Return an address that belongs to no order yet, without needless spaces."""
     return OrderAddress(
         **{name: " ".join(part.split()) if isinstance(part, str) else part for name, part in parts.items()}
     )

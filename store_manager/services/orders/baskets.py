@@ -30,7 +30,6 @@ from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.orders import promotion_lines
 from store_manager.services.shop import locations, shop
-from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 from store_manager.utils import parallel
 
@@ -42,8 +41,6 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Discount
     from store_manager.models.products import Product
     from store_manager.models.users import User
-    from store_manager.services.orders.line_notes import LineNote
-    from store_manager.services.orders.refunds import ReturnedItem
 
 FIRST_VERSION = 1
 """An order with this version was changed by no other call than the one that wrote it."""
@@ -156,7 +153,6 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     `RequestInvalid` for a discount that does not fit, a wrong code or a closed location, and `TotalChanged`.
     """
     locations.resolve(basket.location)
-    require_storable(basket.items, basket.reference)
     found, user = read_references(basket)
     invalid = [
         describe_unknown(number, item)
@@ -175,12 +171,6 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     check_discounts(order, first=len(basket.quoted_discounts))
     check_total(order, basket.expected_total)
     return Draft(order, found)
-
-
-def require_storable(items: Sequence[Item | ReturnedItem | LineNote] = (), reference: str | None = None) -> None:
-    """Raise `UpgradeUnfinished` for a note or a reference while older servers would neither show nor keep it."""
-    if reference or any(item.note for item in items):
-        upgrades.TO_1_4.require_finished("A `reference`" if reference else "A `note` on an item")
 
 
 def check_items(numbered: Iterable[tuple[int, Item]], found: Mapping[UUID, Product]) -> None:
@@ -251,7 +241,7 @@ def build_order(
         reference=basket.reference,
         quote_id=basket.quote.quote_id if basket.quote else None,
         web_shop=callers.web_shop(),
-        indexes_payments=upgrades.TO_1_4.is_finished() or None,  # 1.3.0 restores no backup with a value here
+        indexes_payments=True,
         reached={OrderStatus.PENDING: at},
         reached_by={OrderStatus.PENDING: made_by} if made_by else {},
         version=FIRST_VERSION,

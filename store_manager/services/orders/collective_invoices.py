@@ -18,14 +18,13 @@ from store_manager.dao import chunks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InvoiceExists, KeyReused, field_error
 from store_manager.models.gift_cards import CustomerAccount
-from store_manager.models.invoices import EDITION, SALE_FIELDS, InvoiceLine, InvoiceTax, Misfit, SaleOfLine
+from store_manager.models.invoices import SALE_FIELDS, InvoiceLine, InvoiceTax, Misfit, SaleOfLine
 from store_manager.models.order_money import EntryKind
 from store_manager.money import ZERO
 from store_manager.services.money import accounts, bookings
 from store_manager.services.orders import invoice_contents, invoices, lifecycle, money_taken
 from store_manager.services.requests import paging
 from store_manager.services.shop import locations, shop
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -70,10 +69,9 @@ def issue(
 ) -> tuple[Invoice, bool]:
     """Return the invoice of exactly these sales, and whether a request with this key has issued it.
 
-    Raises `OrderNotFound`, `SaleDoesNotFit`, `InvoiceExists`, `InvoiceDetailsMissing`, `KeyReused`, `RequestInvalid`,
-    `OperationNotAllowed` and `UpgradeUnfinished`.
+    Raises `OrderNotFound`, `SaleDoesNotFit`, `InvoiceExists`, `InvoiceDetailsMissing`, `KeyReused`, `RequestInvalid`
+    and `OperationNotAllowed`.
     """
-    upgrades.TO_1_5.require_finished("An invoice for several sales")
     _require_distinct(order_ids)
     details = details.cleaned()
     if key and (marks := invoices.list_marks(key.resource_id, serial=True)):
@@ -149,7 +147,7 @@ def _is_on_account(order: Order, user_id: UUID) -> bool:
 
 def _draft(user_id: UUID, sales: Sequence[_Sale], details: ChosenDetails, timezone: tzinfo) -> Invoice:
     """Return the invoice of these sales, without what `invoices.store` adds."""
-    basis = invoices.Basis(shop.read(), timezone, EDITION)
+    basis = invoices.Basis(shop.read(), timezone)
     charges = accounts.list_items_by_order(CustomerAccount.id_for(user_id))
     details = replace(details, buyer=details.buyer or invoices.find_customer(sales[0].order))
 

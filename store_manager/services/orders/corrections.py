@@ -23,7 +23,6 @@ from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations, shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -41,8 +40,7 @@ def correct_method(
 ) -> Order:
     """Move a payment or a refund to another method or `reference`, in the present shift of its till. Idempotent.
 
-    `number` is that of its entry, by default of the only payment. Raises as `lifecycle.advance`, and
-    `UpgradeUnfinished` for a refund or an account, because older servers would misread such a correction.
+    `number` is that of its entry, by default of the only payment. Raises as `lifecycle.advance`.
     """
     if reference and method == ACCOUNT:
         raise field_error("reference", f"must be left out for {ACCOUNT}")
@@ -69,11 +67,7 @@ def correct_method(
 
 
 def _require_possible(order: Order, wrong: Entry, method: str) -> None:
-    """Raise `UpgradeUnfinished`, `RequestInvalid` or `OrderStateConflict` unless an entry can move to this method."""
-    if wrong.kind == EntryKind.REFUND:
-        upgrades.TO_1_1.require_finished("The correction of a refund")
-    if ACCOUNT in (method, wrong.card_kind):
-        upgrades.TO_1_3.require_finished("A correction to or from an account")
+    """Raise `RequestInvalid` or `OrderStateConflict` unless an entry can move to this method."""
     if method == ACCOUNT and not _fits_account(order, wrong):
         raise field_error("method", f"can be {ACCOUNT} only for goods of a customer with an account, and their refunds")
     if sum(entry.kind == EntryKind.CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
@@ -165,8 +159,7 @@ def _plan_correction(
         payment=wrong.number,
         of_refund=wrong.kind == EntryKind.REFUND,
         moved_at=source.position.at if source else None,
-        # Servers of version 1.0.0 would not reverse the difference. Then the shift shows late cash instead.
-        was_counted=source is not None and upgrades.TO_1_1.is_finished() and shifts.was_counted(source),
+        was_counted=source is not None and shifts.was_counted(source),
     )
     kept = _find_excess(order, wrong, method)
     rounding = sign * _find_rounding(order, wrong, method) + kept
@@ -291,4 +284,4 @@ def _plan_charges(order: Order) -> list[Entry]:
         earlier = [replace(one, method=ACCOUNT, card_id=CustomerAccount.id_for(order.head.user_id)) for one in fitting]
         if payment.method == money_taken.MEANT_FOR_ACCOUNT and _fits_account(order, payment, earlier):
             fitting.append(payment)
-    return _plan_corrections(order, fitting, ACCOUNT) if fitting and upgrades.TO_1_3.is_finished() else []
+    return _plan_corrections(order, fitting, ACCOUNT) if fitting else []

@@ -22,7 +22,6 @@ from store_manager.services.money import bookings, books, card_bookings, gift_ca
 from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.stock import reservations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
@@ -81,7 +80,7 @@ class Move:
             items = tuple(item for item in self.handover.items if item.product_id in self.units)
             if self.action is Action.HAND_OVER:
                 return reservations.hand_over(order_id, replace(self.handover, items=items), self.units, location)
-            values = value_return(self.order, self.handover) if upgrades.TO_1_1.is_finished() else {}
+            values = value_return(self.order, self.handover)
             reservations.return_items(order_id, replace(self.handover, items=items), location, values)
         elif self.action is Action.RELEASE:
             reservations.release(order_id, self.units, self.by, location)

@@ -17,13 +17,11 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict
 from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
-from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import OrderStatus
 from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import pricing
 from store_manager.services.orders import (
-    baskets,
     lifecycle,
     line_notes,
     payment_entries,
@@ -34,7 +32,6 @@ from store_manager.services.orders import (
 )
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -66,7 +63,6 @@ def hand_over(
     Raises `OrderNotFound`, `OrderStateConflict` also for more units than are left, `ReferenceInvalid` for a product
     that is not in the order, `StockShort`, `VersionStale`; with an idempotency key also `KeyReused`.
     """
-    baskets.require_storable(items)
 
     def step(order: Order) -> Order | None:
         lifecycle.check_allowed(order, OrderStatus.FULFILLED)
@@ -176,8 +172,6 @@ def add_handover(
     if number > MAX_HANDOVERS:
         message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
         raise OrderStateConflict(message, order_status=head.status)
-    if any(item.quantity % read_pricing(order.lines[item.line].pricing).units_per_item for item in items):
-        upgrades.TO_1_3.require_finished("A return of a part of a pack")  # 1.2.0 would restock the whole pack
     location = stamp.location if kind == HandoverKind.RETURNED and stamp.location else order.location
     handover = Handover(
         number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location

@@ -45,7 +45,6 @@ from store_manager.models.invoices import (
     INVOICE,
     NO_BOOKING,
     QUOTE,
-    SECOND_EDITION,
     Invoice,
     InvoiceLine,
     InvoicePin,
@@ -64,7 +63,7 @@ from store_manager.services.orders import baskets, invoice_contents, lifecycle, 
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations, shop
-from store_manager.services.system import restores, upgrades
+from store_manager.services.system import restores
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -88,10 +87,8 @@ def issue(
     """Return the invoice of a sale or the credit note of a refund, and whether this call has issued it.
 
     Raises `OrderNotFound`, `NotFound` for an unknown entry, `OrderStateConflict`, `InvoiceDetailsMissing`,
-    `InvoiceExists` if it has other details, `OperationNotAllowed` and `UpgradeUnfinished`.
+    `InvoiceExists` if it has other details, and `OperationNotAllowed`.
     """
-    upgrades.TO_1_2.require_finished("An invoice")
-    edition = _choose_edition()
     order = lifecycle.get(order_id, serial=True)
     if entry is None and not was_sold(order):
         locations.require_allowed(order.location)
@@ -104,7 +101,7 @@ def issue(
     if mark and not mark.is_cancellation:
         invoice, is_new = read_marked(mark), False
     else:
-        draft = _draft(order, booking, details, latest, Basis(shop.read(), timezone, edition))
+        draft = _draft(order, booking, details, latest, Basis(shop.read(), timezone))
         invoice, is_new = store(draft.replace(revision=mark.revision + 1 if mark else None), timezone)
     require_details(invoice, details)
     return invoice, is_new
@@ -124,9 +121,8 @@ def require_details(invoice: Invoice, details: ChosenDetails) -> None:
 def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
     """Return the document that cancels an invoice or a credit note, and whether this call has issued it.
 
-    Raises `NotFound`, `OperationNotAllowed`, `Conflict`, `SaleDoesNotFit` and `UpgradeUnfinished`.
+    Raises `NotFound`, `OperationNotAllowed`, `Conflict` and `SaleDoesNotFit`.
     """
-    upgrades.TO_1_3.require_finished("The cancellation of an invoice")
     wrong = get(number)
     if wrong.is_collective and not locations.is_allowed(wrong.location):
         for location in _read_order_locations(wrong):
@@ -140,7 +136,7 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
         change_id=None,
         revision=(wrong.revision or 0) + 1,
         lines=[_in_next_revision(line) for line in wrong.lines],
-        edition=_choose_edition() if wrong.edition else None,  # the first edition lacks columns of the later ones
+        edition=EDITION if wrong.edition else None,  # the first edition lacks columns of the later ones
         corrects=wrong.number,
         corrects_issued_on=wrong.issued_on,
         due_on=None,
@@ -156,13 +152,6 @@ def _in_next_revision(line: InvoiceLine) -> InvoiceLine:
         return line
     sale = SaleOfLine(**dict(line.sale) | {"revision": (line.sale.revision or 0) + 1})
     return InvoiceLine(**dict(line) | {"sale": sale})
-
-
-def _choose_edition() -> int | None:
-    """Return the latest edition that every running server can show. None is the first."""
-    if upgrades.TO_1_5.is_finished_by_now():
-        return EDITION
-    return SECOND_EDITION if upgrades.TO_1_3.is_finished() else None
 
 
 def _require_in_turn(draft: Invoice) -> None:
@@ -182,7 +171,6 @@ class Basis(NamedTuple):
 
     settings: Shop
     timezone: tzinfo
-    edition: int | None
 
 
 def _draft(
@@ -209,7 +197,7 @@ def copy_booking(
     order: Order, booking: bookings.Booking, details: ChosenDetails, settlement: Settlement, basis: Basis
 ) -> Invoice:
     """Return a sale or a refund in the form of its own invoice or credit note. Its details are not checked."""
-    settings, timezone, edition = basis
+    settings, timezone = basis
     is_sale = booking.kind == bookings.SALE
     booked_on = find_booking_day(booking, timezone)
     contents = invoice_contents.describe(order, booking.items, settings)
@@ -219,9 +207,11 @@ def copy_booking(
         buyer_order_number=details.buyer_order_number,
         exemption_kind=details.exemption_kind,
         booking=NO_BOOKING,
+        edition=EDITION,
         kind=INVOICE if is_sale else CREDIT_NOTE,
         order_id=order.head.order_id,
         order_number=order.number,
+        order_reference=order.head.reference,
         entry=booking.entries[0].number,
         location=booking.figures.location,
         booked_on=booked_on,
@@ -230,11 +220,7 @@ def copy_booking(
     )
     if is_sale and settlement.on_account:
         draft = draft.replace(due_on=accounts.find_due_day(order, booked_on))
-    if edition == EDITION:
-        draft = draft.replace(order_reference=order.head.reference)
-    if edition is None:
-        return _as_first_edition(draft)
-    return _as_later_edition(draft.replace(edition=edition), order, settlement, settings, timezone)
+    return _complete_draft(draft, order, settlement, basis)
 
 
 def _require_invoiceable(order: Order, booking: bookings.Booking) -> None:
@@ -287,20 +273,12 @@ def read_settlement(order: Order, booking: bookings.Booking, charges: Sequence[o
     return Settlement(in_money + charged, on_account, paid_at)
 
 
-def _as_first_edition(draft: Invoice) -> Invoice:
-    """Return a draft as a server of version 1.2.0 can show it. Raises `UpgradeUnfinished` if it has newer details."""
-    if draft.buyer.province or draft.buyer_order_number or draft.exemption_kind:
-        raise upgrades.unfinished_error("A province, an order number or a kind of exemption on an invoice")
-    return draft.replace(on_account=min(draft.on_account, draft.total))
-
-
-def _as_later_edition(
-    draft: Invoice, order: Order, settlement: Settlement, settings: Shop, timezone: tzinfo
-) -> Invoice:
+def _complete_draft(draft: Invoice, order: Order, settlement: Settlement, basis: Basis) -> Invoice:
     """Return a draft with its letterhead, its days of delivery and payment, and what a till took beyond its total.
 
     It has a day of payment only if nothing is on account, and the till took neither more nor less than the total.
     """
+    settings, timezone = basis
     difference = settlement.amount - draft.total if money_taken.differs_from_total(order) else ZERO
     is_paid = not settlement.on_account and not difference
     delivered_at = _find_delivery(order)
@@ -452,7 +430,7 @@ def quote(basket: baskets.Basket) -> Invoice:
     return Invoice(
         **invoice_contents.describe(order, items, settings),
         **invoice_contents.describe_letterhead(invoice_contents.seller_of(settings), buyer, settings),
-        edition=_choose_edition() or SECOND_EDITION,
+        edition=EDITION,
         kind=QUOTE,
         issued_on=_day_at(order.location, clocks.now(), basket.timezone),
         buyer=buyer,

@@ -56,7 +56,6 @@ from store_manager.services.orders import (
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -98,11 +97,8 @@ def change(
     `require_price_change` is told how the change extends a discount, a saving or an exemption. It may refuse that.
     Only with a `refund` may the deposits cover the new total. The order is then PAID, and their excess is refunded.
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
-    with each short item; with a `refund` also `UpgradeUnfinished`, and as `excess_deposits.plan_entries`.
+    with each short item; with a `refund` also as `excess_deposits.plan_entries`.
     """
-    if refund:
-        upgrades.TO_1_5.require_finished("A change that may refund a part of a deposit")
-    baskets.require_storable(items)
 
     def step(order: Order) -> Order | None:
         planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
@@ -156,8 +152,7 @@ def _change_lines(
         # 2. Begin the change: the order is not settled from now on. New lines have no units yet, but tell which
         # products may be reserved.
         new_lines = [_without_units(line) for line in lines[len(order.lines) :]]
-        renewed = promises.add(order, more, at) if upgrades.TO_1_5.is_finished() else []
-        begun = order_rows.begin_increase(order, new_lines, renewed, at=at)
+        begun = order_rows.begin_increase(order, new_lines, promises.add(order, more, at), at=at)
         if begun is None:
             parallel.run_in_background(intent.withdraw)
             return None
@@ -214,8 +209,6 @@ def _describe_change(order: Order, total: Decimal, discount: Decimal, entries: l
 def _require_confirmed(order: Order) -> None:
     if order.head.status != OrderStatus.CONFIRMED:
         raise refusals.step_error(order, refusals.Step.CHANGE_ITEMS)
-    if order.paid:
-        upgrades.TO_1_4.require_finished("A change of items after a deposit")
 
 
 def _check_deposits(order: Order, total: Decimal, refund: ExpectedRefund | None, key: IdempotencyKey | None) -> None:

@@ -26,7 +26,6 @@ from store_manager.services.indexes import change_log, change_plans, group_savin
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import invoices, lifecycle, settling, unused_addresses
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -65,11 +64,8 @@ def set_customer(
     """Give an order this customer, or none, in the place of the one that it `replaces`. Idempotent.
 
     A delivery address that is kept belongs to the new customer from then on.
-    Raises `ReferenceInvalid`, `RequestInvalid`, `OrderStateConflict`, `UpgradeUnfinished`, and as `lifecycle.advance`.
+    Raises `ReferenceInvalid`, `RequestInvalid`, `OrderStateConflict`, and as `lifecycle.advance`.
     """
-    upgrades.TO_1_4.require_finished("Naming the customer afterwards")
-    if replaces:
-        upgrades.TO_1_5.require_finished("Replacing the customer")
 
     def step(order: Order) -> Order | None:
         if order.head.user_id == user_id:

@@ -36,11 +36,10 @@ from store_manager.services.documents.protocol import DocumentKind, is_repeated,
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
-from store_manager.services.orders import baskets, effects, line_notes, payment_entries, refusals, settling, waiting
+from store_manager.services.orders import effects, line_notes, payment_entries, refusals, settling, waiting
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
-from store_manager.services.system import upgrades
 from store_manager.services.text import actor_names
 
 if TYPE_CHECKING:
@@ -120,9 +119,8 @@ def change(
     """Change the details of an order. `require_right` may refuse to overwrite the note of a line after its handover.
 
     Notes may hold personal data, so clearing all of them needs no right.
-    Raises `OrderNotFound`, `OrderStateConflict`, `RequestInvalid`, `VersionStale`, `UpgradeUnfinished`.
+    Raises `OrderNotFound`, `OrderStateConflict`, `RequestInvalid`, `VersionStale`.
     """
-    baskets.require_storable(wanted.line_notes, wanted.details.get("reference"))
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
@@ -130,7 +128,7 @@ def change(
         values: dict[str, object] = dict(wanted.details)
         if wanted.clear_line_notes:
             notes = line_notes.plan_clearing(order)
-            if line_notes.overwrites_after_handover(order, notes) and upgrades.TO_1_5.is_finished():
+            if line_notes.overwrites_after_handover(order, notes):
                 values["has_cleared_notes"] = True
         else:
             notes = line_notes.plan_correction(order, wanted.line_notes)

@@ -38,7 +38,6 @@ from store_manager.services.purchasing import queries
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -449,7 +448,7 @@ def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
     if not (payment.card_id and payment.operation):
         return [payment]
     held, order_id = payment_entries.read_held(order, payment), order.head.order_id
-    sold_at = payment.at if payment.card_kind == methods.ACCOUNT and upgrades.TO_1_3.is_finished() else None
+    sold_at = payment.at if payment.card_kind == methods.ACCOUNT else None
     taken = gift_cards.debit_up_to(payment.card_id, payment.operation, payment.collected, order_id, held, sold_at)
     if sold_at:
         card_bookings.book_recovery(payment.card_id, gift_cards.operation_key(order_id, payment.operation))

@@ -5,13 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from store_manager.errors import (
-    OperationNotAllowed,
-    QuoteStateConflict,
-    ReferenceInvalid,
-    RequestInvalid,
-    UpgradeUnfinished,
-)
+from store_manager.errors import OperationNotAllowed, QuoteStateConflict, ReferenceInvalid, RequestInvalid
 from store_manager.models.order_money import Flag, FlagKind
 from store_manager.models.orders import number_of
 from store_manager.models.quotes import NUMBER_PREFIX
@@ -35,7 +29,7 @@ def apply(basket: Basket, now: datetime, flags: list[Flag]) -> Basket:
         return basket
     try:
         quoted = quoted_baskets.apply(basket, basket.quote, now)
-    except (QuoteStateConflict, ReferenceInvalid, RequestInvalid, OperationNotAllowed, UpgradeUnfinished):
+    except (QuoteStateConflict, ReferenceInvalid, RequestInvalid, OperationNotAllowed):
         flags.append(_flag(basket.quote.quote_id))
         return replace(basket, quote=None)
     if not basket.discounts:

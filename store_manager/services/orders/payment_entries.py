@@ -104,7 +104,7 @@ def with_card(entry: Entry, card_id: UUID | None) -> Entry:
 def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, prefix: str = "") -> Entry:
     """Return the payment that follows the `earlier` ones of the same write. `prefix` begins the field names in errors.
 
-    Raises `RequestInvalid`, `GiftCardNotFound`, `InsufficientBalance`, and `UpgradeUnfinished` for points.
+    Raises `RequestInvalid`, `GiftCardNotFound` and `InsufficientBalance`.
 
     If 10.02 is due, and cash is rounded to 0.05:
 
@@ -186,8 +186,6 @@ def _is_last_allowed_payment(order: Order, earlier: Sequence[Entry]) -> bool:
 def _pay_from_customer(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, prefix: str) -> Entry:
     method = tender.method or ""
     kind = KINDS[method]
-    if not kind.must_be_opened:  # else its opening has passed the gate
-        kind.payment_gate.require_finished(f"Paying with a {kind.noun}")
     if (spendable := _read_spendable(order, method)) is None:
         needed = f"the order's customer has an {kind.noun}" if kind.must_be_opened else "the order has a `user_id`"
         raise field_error(f"{prefix}method", f"can be {method} only if {needed}")

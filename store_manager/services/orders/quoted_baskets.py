@@ -26,7 +26,6 @@ from store_manager.money import round_amount
 from store_manager.services.orders import baskets, quote_claims
 from store_manager.services.orders.promotion_lines import Asked, GivenSaving
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -65,9 +64,8 @@ def apply(basket: Basket, use: QuoteUse, at: datetime, *, replaced_by: UUID | No
     """Return the basket with the prices, discounts and savings of its quote. It writes nothing.
 
     The quote must be open at this time (naive UTC), unless the quote `replaced_by` has withdrawn it.
-    Raises `UpgradeUnfinished`, `ReferenceInvalid`, `QuoteStateConflict`, `RequestInvalid` and `OperationNotAllowed`.
+    Raises `ReferenceInvalid`, `QuoteStateConflict`, `RequestInvalid` and `OperationNotAllowed`.
     """
-    upgrades.TO_1_5.require_finished("A saved quote")
     quote = quote_rows.find(use.quote_id, serial=True)
     if quote is None:
         raise ReferenceInvalid("The quote does not exist.", [FieldError("quote_id", f"no such quote: {use.quote_id}")])

@@ -28,7 +28,6 @@ from store_manager.services.money import bookings
 from store_manager.services.orders import baskets, invoice_contents, numbers, quote_claims, quoted_baskets
 from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import currencies, locations, shop
-from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import fold
 
 if TYPE_CHECKING:
@@ -65,9 +64,8 @@ class NewQuote:
 def save(wanted: NewQuote, key: IdempotencyKey | None = None) -> SavedQuote:
     """Save a quote, once for each key. After a crash, the same key also finishes a replacement.
 
-    Raises `UpgradeUnfinished`, `KeyReused`, `RequestInvalid` for a wrong last day, and as `quoted_baskets.draft`.
+    Raises `KeyReused`, `RequestInvalid` for a wrong last day, and as `quoted_baskets.draft`.
     """
-    upgrades.TO_1_5.require_finished("A saved quote")
     if key and (first := quote_rows.find(key.resource_id, serial=True)):
         return _replay(first, key)
     basket, now = wanted.basket, clocks.now()

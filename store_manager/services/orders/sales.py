@@ -30,7 +30,6 @@ from store_manager.services.money import books, methods
 from store_manager.services.orders import offline, payment_entries, pending, quoted_baskets, settling, sold_units
 from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
-from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -193,7 +192,7 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
     if key:
         printed_id = key.resource_id  # a till derives the number on its slip from the key
         earlier = skip_failed_attempts(key)
-        if key.resource_id != printed_id and upgrades.TO_1_1.is_finished():
+        if key.resource_id != printed_id:
             sale = replace(sale, slip_number=number_of(printed_id))
     try:
         if key and earlier and _is_online_attempt_of(sale, earlier):

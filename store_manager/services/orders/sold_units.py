@@ -5,7 +5,7 @@ operation ensures that, but archiving deletes the row. So each write names up to
 have deleted it unnoticed. At first that is the line's `stock_version`, which was read before the sale existed. If the
 stock was archived further, the sale reads the movements since then, and tries again. No clock has a part in this.
 
-Until an upgrade is finished, a sale reserves its units instead: the recovery of 1.0.0 would not put them back.
+A stored sale without a `stock_version` reserves its units instead. Releases up to 1.5.0 may have left one PENDING.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from store_manager.models.stocks import Action, MovementReason, OperationState, 
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.operations import ANY_SHORTAGE, Decision, History, Operation, Refusal, Reservation
 from store_manager.services.stock.reservations import ShortProduct
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
@@ -60,8 +59,6 @@ def note_stocks(order: Order, heads: Mapping[UUID, Stock]) -> tuple[Order, set[U
     if bases := {row.product_id for row in order.lines if read_pricing(row.pricing).pack_id} - heads.keys():
         heads = {**heads, **_read_stocks(bases, order.location)}  # the basket has named only their packs
     scarce = {key for key, units in order.stock_demand.items() if key not in heads or heads[key].available < units}
-    if not upgrades.TO_1_1.is_finished():
-        return order, scarce
     versions = {product_id: head.version for product_id, head in heads.items()}
     head, *others = (row.replace(stock_version=versions.get(row.product_id, 0)) for row in order.lines)
     head.settled = None
@@ -82,8 +79,7 @@ def take(
     """
     demand, made_by = order.stock_demand, order.name_for(OrderStatus.PENDING)
     if not order.takes_at_once:
-        order_id, location = order.head.order_id, order.location
-        return Taken(reservations.reserve(order_id, demand, made_by, location, found=found, is_sale=True), {})
+        return Taken(reservations.reserve(order.head.order_id, demand, made_by, order.location), {})
     decided: dict[UUID, Decision] = {}
     for some in (first, [product_id for product_id in demand if product_id not in first]):
         decided |= _run(order, Action.TAKE, {key: demand[key] for key in some}, made_by, found, allow_short=allow_short)

@@ -18,7 +18,6 @@ from store_manager.models.orders import OrderStatus
 from store_manager.services.documents import promises
 from store_manager.services.orders import exchanges, fulfilments, lifecycle, refunds, settling
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -52,8 +51,7 @@ def _prepare(
     if new_order.head.user_id is None:  # neither points nor an account can pay for it
         personal = {}
     amount = min(new_order.due, sum(personal.values(), in_money))
-    if upgrades.TO_1_5.is_finished():
-        _pass_on_promises(order, chosen, new_order, stamp.at)
+    _pass_on_promises(order, chosen, new_order, stamp.at)
     return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number)
 
 

@@ -10,7 +10,6 @@ from store_manager import clocks
 from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.errors import field_error
-from store_manager.models.gift_cards import CustomerAccount
 from store_manager.money import ZERO
 from store_manager.services.money import account_listing, accounts
 from store_manager.services.orders import collective_invoices
@@ -19,6 +18,8 @@ if TYPE_CHECKING:
     from datetime import date, tzinfo
     from decimal import Decimal
     from uuid import UUID
+
+    from store_manager.models.gift_cards import CustomerAccount
 
 MAX_DAYS = 366
 """How far back the report reaches, because it reads every sale on account of that time."""
@@ -56,13 +57,10 @@ def read(first_day: date | None, timezone: tzinfo, after: UUID | None = None) ->
         raise field_error("from", f"must be at most {MAX_DAYS} days ago")
     allowed_s = context.require_time()
     found: list[Waiting] = []
-    examined = 0
-    for card in account_listing.walk(after):
-        if isinstance(card, CustomerAccount):
-            found += _list_waiting(card, first_day, timezone)
-            examined += 1
+    for examined, account in enumerate(account_listing.walk(after), 1):
+        found += _list_waiting(account, first_day, timezone)
         if examined == MAX_ACCOUNTS or context.require_time() < allowed_s / 2:
-            return Report(found, card.card_id)
+            return Report(found, account.card_id)
     return Report(found, None)
 
 

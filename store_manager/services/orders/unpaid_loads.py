@@ -13,7 +13,6 @@ from store_manager.models.order_money import Flag, FlagKind
 from store_manager.money import ZERO
 from store_manager.services.money import methods
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -27,8 +26,7 @@ def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
     loads = [line for line in order.present_lines if line.pricing.card_id]
     taken = sum((one.collected for one in payments if _counts(order, one)), ZERO)
     unpaid = order.head.order_total - taken
-    # Servers of version 1.0.0 would neither hold the money back nor release it.
-    if not loads or unpaid <= _most_rounding(payments) or not upgrades.TO_1_1.is_finished():
+    if not loads or unpaid <= _most_rounding(payments):
         return []
     flags = []
     for line in loads:

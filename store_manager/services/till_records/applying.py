@@ -23,7 +23,7 @@ from store_manager.models.till_records import (
 )
 from store_manager.services.shop import currencies, shop
 from store_manager.services.shop.currencies import CurrencyState
-from store_manager.services.system import leases, restores, upgrades
+from store_manager.services.system import leases, restores
 from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings, uploads
 from store_manager.services.till_records.records import Record
 
@@ -70,10 +70,9 @@ class Report:
 def apply() -> None:
     """Apply waiting records for as long as the request has time.
 
-    Raises `UpgradeUnfinished`, and `Conflict` while a till is awaited or the currency has to be chosen again.
+    Raises `Conflict` while a till is awaited or the currency has to be chosen again.
     """
     restored_at = uploads.require_restored()
-    upgrades.TO_1_1.require_finished("Applying the records of tills")
     if awaited := [one.name for one in _list_tills(restored_at, ()) if one.is_awaited]:
         raise Conflict(
             f"These tills have not uploaded their records: {', '.join(awaited)}. Sign in at each, or waive it."

@@ -22,7 +22,6 @@ from store_manager.money import ZERO
 from store_manager.services.indexes import change_plans
 from store_manager.services.money import accounts, card_bookings, gift_cards, money_changes, payment_references, payouts
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 from store_manager.services.till_records import lost_postings
 
 if TYPE_CHECKING:
@@ -81,8 +80,7 @@ def _set_terms(card: CustomerAccount, operation: CardOperation) -> None:
 
     def build(present: Card) -> CardOperation:
         account = CustomerAccount.from_card(present)
-        least = ZERO if upgrades.TO_1_3.is_finished() else account.debt
-        limit = account.limit if is_outdated else max(card.limit, least)
+        limit = account.limit if is_outdated else card.limit
         return account.plan_limit(limit).replace(at=operation.at, made_by=operation.made_by)
 
     terms = {} if is_outdated else {name: card[name] for name in ("account_of", "due_days", "due_from_month_end")}
@@ -94,7 +92,7 @@ def apply_to_account(user_id: UUID, operation: CardOperation) -> set[str]:
     """Apply an operation once. If the limit is too low for it, raise that first. Return the remarks."""
     known, key = accounts.find(user_id, serial=True) or CustomerAccount.empty_for(user_id), operation.operation
     terms = {"account_of": user_id, "due_days": known.due_days}
-    is_bound = (operation.order_id and not operation.owed_since) or not upgrades.TO_1_3.is_finished()
+    is_bound = operation.order_id and not operation.owed_since
     lacking = -operation.amount - known.balance if is_bound and operation.amount < 0 else ZERO
     lacking = max(lacking, (operation.held or ZERO) - known.limit)
     if lacking > 0 and card_rows.find_operation(known.card_id, key) is None:

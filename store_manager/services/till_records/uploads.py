@@ -20,7 +20,7 @@ from store_manager.models.tills import Posting, Shift
 from store_manager.services.access import callers
 from store_manager.services.money import bookings
 from store_manager.services.shop import shop
-from store_manager.services.system import restores, upgrades
+from store_manager.services.system import restores
 from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings
 from store_manager.services.till_records.records import Record
 from store_manager.utils import parallel
@@ -75,8 +75,7 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     lost = {text: record for text, record in opened.items() if record and _may_be_lost(record, restored_at, moved_at)}
     unreadable = [text for text, record in opened.items() if record is None]
     rows = _store_records(restored_at, lost, unreadable)
-    if upgrades.TO_1_1.is_finished():  # a server of version 1.0.0 would not skip the numbers
-        _reserve_numbers(restored_at, list(lost.values()))
+    _reserve_numbers(restored_at, list(lost.values()))
     is_complete = _note_progress(restored_at, rows, till)
     return Upload(len(opened) - len(unreadable), len(unreadable), is_complete)
 

@@ -10,10 +10,9 @@ import pytest
 from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import gift_cards, shifts
-from tests.support.shop import shops
 from tests.support.shop.cards import Books
 from tests.support.shop.locations import NORTH, add_till, chain_of_shops
-from tests.support.shop.tills import TillClient, configured_shop, pick
+from tests.support.shop.tills import configured_shop, pick
 from tests.support.shop.trade_customers import CARD, ON_ACCOUNT, Trader
 
 
@@ -225,10 +224,3 @@ def test_a_debt_is_imported_once_and_can_be_undone(trader):
     assert books.debits() == {"receivables": 80, "opening_balances": -80}
     trader.request("DELETE", f"/batches/{first['batch_id']}")
     assert (pick(trader.get(path), "debt limit"), books.debits()) == (["0.00", "0.00"], {})
-
-
-def test_no_account_is_opened_or_charged_beside_older_servers(api, _shop, during_upgrade_to_1_2):  # noqa: ARG001, PT019
-    till, user_id = TillClient(api.app, _shop), str(shops.new_user().user_id)
-    assert till.send("PUT", f"/users/{user_id}/account", limit=100).json["code"] == "UPGRADE_UNFINISHED"
-    till.post("/sales", {"items": till.items(), "payments": [ON_ACCOUNT], "user_id": user_id}, status=400)
-    till.post("/sales", {"items": till.items(), "payments": [{"method": "Store account"}], "user_id": user_id})

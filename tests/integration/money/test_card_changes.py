@@ -10,7 +10,7 @@ import pytest
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import intents as intent_rows
-from store_manager.errors import RequestInvalid, UpgradeUnfinished
+from store_manager.errors import RequestInvalid
 from store_manager.services.money import gift_cards, journal, opening_balances
 from store_manager.services.money.opening_balances import Opening
 from store_manager.services.recovery import recovery
@@ -154,12 +154,3 @@ def test_recovery_books_an_opening_balance_whose_process_died(counter, monkeypat
         list(recovery._run_task(*task, shard, until, None))
 
     assert books.debits() == {"opening_balances": 3, "gift_cards": -3}
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_new_codes_voids_and_opening_balances_wait_for_the_upgrade(counter):
-    card, _ = sell_card(counter, 50)
-    for step in ("code", "voids"):
-        assert counter.post(f"/gift-cards/{card['card_id']}/{step}", status=409)["code"] == "UPGRADE_UNFINISHED"
-    with pytest.raises(UpgradeUnfinished):
-        opening_balances.bring_in(Opening(Decimal(1), long_code()), uuid4())

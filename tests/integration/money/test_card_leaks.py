@@ -13,11 +13,10 @@ from store_manager.maintenance.audit.runs import run
 from store_manager.maintenance.backups.rolling_forward import roll_forward
 from store_manager.services.money import gift_cards, methods
 from store_manager.services.reports import card_balances
-from store_manager.services.system import upgrades
 from tests.support.shop.cards import NO_GRACE, Books, audit, look_up
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import TillClient, configured_shop, pick
-from tests.support.upgrades import unfinished_upgrade
+from tests.support.upgrades import upgraded_at
 
 CASH = {"method": "CASH"}
 
@@ -125,13 +124,6 @@ def test_cash_rounding_holds_nothing_back(counter):
     with configured_shop():
         sale = sell(counter, {"tendered": 25}, quantity=0, **load(card, "25.02"), **offline())
     assert (state(counter, card), sale["flags"]) == (["25.02", "0.00"], [])
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_beside_old_servers_an_unpaid_load_is_only_flagged(counter):
-    card = counter.post("/gift-cards")
-    sale = sell(counter, **load(card, 500), **offline())
-    assert (state(counter, card), [one["kind"] for one in sale["flags"]]) == (["500.00", "0.00"], ["TOTAL"])
 
 
 def test_a_customers_credit_pays_for_no_other_customer(counter):
@@ -242,9 +234,8 @@ def test_the_audit_only_notes_what_servers_booked_before_the_upgrade(counter):
         found = run([BookingCheck(NO_GRACE)])
         return [one for one in found if isinstance(one, Finding) and one.code == "CARDS_DIFFER"]
 
-    with unfinished_upgrade():
-        orders = [pay_as_version_1_0(counter) for _ in range(2)]
-        upgrades.finish()
+    orders = [pay_as_version_1_0(counter) for _ in range(2)]
+    with upgraded_at(clocks.now()):
         orders.append(pay_as_version_1_0(counter))
         found = find()
     for order in orders:

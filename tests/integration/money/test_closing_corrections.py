@@ -105,9 +105,3 @@ def test_only_a_recent_count_can_be_corrected(counter, travel):
     assert correct(counter, 125, status=400)["errors"][0]["param"] == "left_in_drawer"
     travel.by(days=31)
     assert "30 days" in correct(counter, 225, status=409)["detail"]
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
-def test_a_correction_waits_for_the_upgrade(counter):
-    close(counter, 1250)
-    assert correct(counter, 125, status=409)["code"] == "UPGRADE_UNFINISHED"

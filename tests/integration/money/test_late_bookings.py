@@ -8,10 +8,10 @@ import pytest
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.tills import ShiftCheck
+from store_manager.models.journal import Figure, Figures
 from store_manager.services.money import shifts
 from store_manager.services.orders import offline
 from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, pick, stock_of
@@ -157,10 +157,14 @@ def test_late_cash_explains_the_shift_in_which_it_was_taken(api, till):
     assert shifts_of(api, till, "late_cash_in_next_shift late_cash") == [("0.00", "0.00")] * 3
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_late_cash_has_the_released_form_until_the_upgrade_is_finished(api, till):
+def test_late_cash_that_version_1_0_stored_without_its_shift_explains_the_previous_one(api, till, monkeypatch):
+    monkeypatch.setattr(shifts, "_describe_late_cash", lambda _shift, _at, cash: Figures().add(Figure.LATE_CASH, cash))
     sell_in_first_shift_and_send_in_third(api, till)
-    assert [name for name in shift_rows.find(till, 3).figures.split('"') if "late" in name] == ["late_cash:"]
+    assert shifts_of(api, till, "late_cash_in_next_shift late_cash") == [
+        ("0.00", "0.00"),
+        ("20.00", "0.00"),
+        ("0.00", "20.00"),
+    ]
 
 
 def book_wrongly_and_close(api, till, booked):
@@ -213,13 +217,3 @@ def test_a_correction_moves_the_drawer_if_nobody_has_counted_it(api, till, monke
         sale = api.sell(new_item(), payments=[CASH], till=till)
     api.on(sale, "payment", "PATCH", **CARD)
     assert shifts_of(api, till, "expected differences_reversed")[1] == ("0.00", "0.00")
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_a_correction_after_a_closing_is_late_cash_until_the_upgrade_is_finished(api, till):
-    sale, _ = book_wrongly_and_close(api, till, "CASH")
-    api.on(sale, "payment", "PATCH", **CARD)
-    assert shifts_of(api, till, "expected late_cash late_cash_in_next_shift") == [
-        ("140.00", "0.00", "-40.00"),
-        ("60.00", "-40.00", "0.00"),
-    ]

@@ -9,7 +9,6 @@ import pytest
 from store_manager import clocks
 from store_manager.services.money import accounts, gift_cards, shifts
 from store_manager.services.orders import effects, lifecycle
-from store_manager.services.system import upgrades
 from store_manager.services.till_records.records import Record
 from tests.support.shop.cards import Books
 from tests.support.shop.tills import configured_shop, pick
@@ -217,24 +216,6 @@ def test_imported_invoices_keep_their_numbers_and_due_dates(trader):
     card, (_, opening) = gift_cards.get_with_history(UUID(found["card_id"]))
     kept_by_till = Record.unseal(Record(opening.at, card=card, operation=opening).seal()).operation
     assert kept_by_till.invoices == opening.invoices
-
-
-def test_beside_servers_of_1_2_no_debt_passes_its_limit_and_no_write_off_is_paid_out(trader, during_upgrade_to_1_3):  # noqa: ARG001
-    sale = trader.buy(10, sold_at=f"{days_ago(2).isoformat()}Z")
-    trader.post(f"/orders/{sale['order_id']}/review", {})
-    assert (trader.debt(), statement(trader, f"to={days_ago(1).date()}")["debt"]) == ("100.00", "0.00")
-    refused = [
-        trader.send("PUT", trader.path, limit=50),
-        trader.send("PATCH", f"/orders/{sale['order_id']}/payment", method="CARD", entry=1),
-        trader.send("PATCH", f"{trader.path}/payments/{trader.pay(1)['payment_id']}", method="CASH"),
-        trader.send("DELETE", undo := write_off(trader, 99)),
-        trader.send("POST", f"{trader.path}/payments", amount=1, method="CARD"),
-    ]
-    assert {one.json["code"] for one in refused} == {"UPGRADE_UNFINISHED"}
-    trader.bring_back(sale, 10)
-    assert trader.post(f"/gift-cards/{trader.card_id}/payouts", CARD | {"amount": 2}, status=409)["balance"] == "1.00"
-    upgrades.finish()
-    assert (trader.request("DELETE", undo).json["debt"], trader.audit(sale)) == ("-1.00", [])
 
 
 def import_debt(api, email, *invoices):

@@ -77,11 +77,6 @@ def test_a_mail_carries_the_logo_as_a_part_of_its_own(api, item):
     assert "base64" not in mail.get_body(["plain"]).get_content()
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_3")
-def test_a_logo_waits_for_the_last_server_of_1_2(api):
-    assert put_logo(api, png("navy")).json["code"] == "UPGRADE_UNFINISHED"
-
-
 @pytest.mark.parametrize(
     ("buyer", "lines"),
     [

@@ -55,11 +55,6 @@ def test_a_reserved_or_repeated_spelling_is_refused(counter, field):
         assert [one["param"] for one in refusal["errors"]] == [f"payment_methods[1].{field}"], spelling
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
-def test_a_method_waits_until_no_older_server_could_drop_it(counter):
-    assert offer(counter, VOUCHER, status=409)["code"] == "UPGRADE_UNFINISHED"
-
-
 KEEPING = VOUCHER | {"keeps_excess": True}
 BY_VOUCHER = {"method": "voucher", "amount": "11.50"}
 
@@ -166,9 +161,3 @@ def test_the_payment_of_a_debt_keeps_its_reference_and_finds_its_customer(counte
     assert pick(counter.get(f"{account}/statement")["lines"][-1], "kind reference") == ["PAYMENT", f"CH-{number}"]
     assert number in page_of(counter, f"{account}/statement.html")
     assert [one["user_id"] for one in counter.get(f"/users?payment_reference=ch {number}")["users"]] == [user_id]
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_an_excess_and_the_reference_of_a_debts_payment_wait_for_the_upgrade(counter):
-    assert offer(counter, KEEPING, status=409)["code"] == "UPGRADE_UNFINISHED"
-    counter.call("POST", f"{owing(counter)[1]}/payments", 409, amount=4, method="CHEQUE", reference="4711")

@@ -15,7 +15,6 @@ from tests.support.crashes import CrashError
 from tests.support.shop import shops
 from tests.support.shop.cards import Books, audit
 from tests.support.shop.tills import TillClient, configured_shop, pick
-from tests.support.upgrades import unfinished_upgrade
 
 POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}
 
@@ -212,12 +211,6 @@ def test_the_audit_finds_points_that_are_missing_and_points_without_an_order(reg
 
 def invent(operation):
     return operation.replace(operation=f"{operation.order_id}/points 2")
-
-
-def test_points_wait_for_the_end_of_an_upgrade(regular):
-    with unfinished_upgrade():
-        assert regular.buy(1, POINTS, CARD, status=409)["code"] == "UPGRADE_UNFINISHED"
-        assert regular.buy(1, {"method": "Loyalty points"})["points"]["spent"] == 0
 
 
 def test_points_without_an_amount_pay_offline_as_online(regular):

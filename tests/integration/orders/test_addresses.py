@@ -165,12 +165,6 @@ def test_a_tills_record_has_no_address_and_brings_back_no_replaced_one(api):
     assert api.on(order, "address", "GET")["city"] == "Bron"
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_an_address_waits_for_the_upgrade(api):
-    assert api.place(new_item(), address=ADDRESS, status=409)["code"] == "UPGRADE_UNFINISHED"
-    assert api.on(api.place(new_item()), "address", "PUT", status=409, **ADDRESS)["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_a_column_that_a_developer_makes_writable_is_stored_by_the_placing(api, monkeypatch):
     name = "payment_reference"
     monkeypatch.setitem(orders.ORDER_NEW.model, name, given_field(OrderRow.column(name), required=False))

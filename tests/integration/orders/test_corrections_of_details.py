@@ -201,11 +201,3 @@ def test_a_clerk_needs_an_approval_for_prices_points_and_a_serial_number_that_ha
         assert needs_one_for_note(sale, "A3")
     finally:
         reopen(app)
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_during_the_upgrade_a_note_can_be_corrected_but_no_customer(counter):
-    ann = new_customer(counter)
-    sale = counter.sell(new_item(), user_id=ann)
-    assert notes_of(counter.on(sale, verb="PATCH", line_notes=[{"line": 0, "note": "A1"}])) == ["A1"]
-    assert replace(counter, sale, ann, None, status=409)["code"] == "UPGRADE_UNFINISHED"

@@ -1,24 +1,18 @@
 """At the counter: notes on lines, deposits and their papers, a customer who is named afterwards, and an even swap."""
 
 from decimal import Decimal
-from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.controllers.mail.bodies import convert
-from store_manager.dao import indexes as index_rows
-from store_manager.dao import orders as order_rows
 from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.indexes import order_listings, order_search
-from store_manager.services.system import upgrades
-from store_manager.services.upkeep import finishing_upgrades
 from tests.support import audits
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.sale_items import CARD, new_item, one, stock_of
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import TillClient, configured_shop, pick
-from tests.support.upgrades import unfinished_upgrade
 
 
 @pytest.fixture
@@ -186,19 +180,9 @@ def test_a_clerk_needs_one_approval_for_a_customer_after_payment_and_for_an_even
         reopen(app)
 
 
-def test_during_an_upgrade_only_an_offline_sale_may_have_what_older_servers_would_miss(api):
-    item = new_item()
-    noted, order = item | {"note": "frameZ"}, api.on(api.place(item), "payment", amount="1.00")
-    with unfinished_upgrade(upgrades.TO_1_4):
-        refusals = [
-            api.place(noted, status=409),
-            api.on(api.place(item), "items", "PUT", items=[noted], status=409),
-            api.on(order, "items", "PUT", items=[item, item], status=409),
-            api.on(order, "customer", "PUT", user_id=new_customer(api), status=409),
-            api.call("PATCH", f"/products/{item['product_id']}", asks_for_note=True, status=409),
-        ]
-        assert {one["code"] for one in refusals} == {"UPGRADE_UNFINISHED"}
-        assert [api.sell(noted, sold_at=order["created_at"])["number"]] == numbers(api, "search=frameZ")
+def test_an_offline_sale_is_found_by_the_note_of_an_item(api):
+    sale = api.sell(new_item() | {"note": "frameZ"}, sold_at=f"{clocks.now().isoformat()}Z")
+    assert numbers(api, "search=frameZ") == [sale["number"]]
 
 
 def test_a_paid_order_has_a_slip_with_its_address_and_the_goods_that_are_left(counter):
@@ -244,14 +228,3 @@ def test_an_order_is_found_by_its_present_note_until_its_customer_is_erased(api)
     api.request("DELETE", f"/users/{user_id}")
     found = [numbers(api, f"search={typed}") for typed in ("lefevre", "ogunleye", "KEPT2")]
     assert found == [[], [guest["number"]], [sale["number"]]]
-
-
-def test_the_notes_that_older_servers_wrote_are_found_after_the_upgrade(api):
-    with unfinished_upgrade(upgrades.TO_1_5):
-        order = api.place(new_item(), note="Abernathy")
-        stored = order_rows.find(UUID(order["order_id"]))
-        index_rows.remove(order_search.rows_of(stored))
-        assert index_rows.find_missing(order_listings.INDEXED.required_rows_of(stored)) == []
-        assert numbers(api, "search=Abernathy") == []
-        finishing_upgrades.finish()
-        assert numbers(api, "search=Abernathy") == [order["number"]]

@@ -8,12 +8,10 @@ import pytest
 from store_manager.controllers.mail.bodies import convert
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.orders import items as order_items
-from store_manager.services.system import upgrades
 from tests.support import audits
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.sale_items import balance_of, new_item, stock_of
 from tests.support.shop.tills import TillClient, configured_shop, pick
-from tests.support.upgrades import unfinished_upgrade
 
 CASH = {"tendered": "100.00"}
 
@@ -84,8 +82,6 @@ def test_only_the_expected_refund_is_made_and_only_once(shop):
         refusal = shop.on(order, "changes", items=[lamp], **wrong, status=409)
         assert pick(refusal, "code total refund") == ["TOTAL_CHANGED", "68.99", "31.01"]
     shop.on(order, "changes", **body, gift_card="7KQ4-M2XD-1Y7T-TPYS", status=404)
-    with unfinished_upgrade(upgrades.TO_1_5):
-        assert shop.on(order, "changes", **body, status=409)["code"] == "UPGRADE_UNFINISHED"
     first, again = (shop.post(f"{url}/changes", body, Idempotency_Key=url, If_Match=version) for _ in range(2))
 
     assert (again, list_refunds(again)) == (first, [["CASH", "31.01"]])

@@ -12,14 +12,12 @@ from lxml import etree
 
 from store_manager import clocks
 from store_manager.dao import invoices as invoice_rows
-from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
 from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
 from store_manager.models.parties import Party
 from store_manager.services.orders import invoices
-from store_manager.services.system import upgrades
 from tests.support.crashes import crash_in
 from tests.support.shop.invoices import BUYER, GERMAN, IBAN, SELLER, invoicing_shop
 from tests.support.shop.locations import limit_caller
@@ -375,39 +373,14 @@ def test_staff_of_another_location_cannot_reach_an_invoice_by_its_number(api, mo
     assert api.get(f"/invoices/{invoice['number']}") == invoice
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_3")
-def test_beside_servers_of_1_2_an_invoice_has_only_what_they_show(api, item):
-    invoice = issue(api, api.sell(item))
-    assert in_xml(api, invoice, "BusinessProcessSpecifiedDocumentContextParameter/ID") == ["B1"]
-    refusals = [
-        cancel(api, invoice, 409),
-        issue(api, api.sell(item), 409, buyer_order_number="7"),
-        issue(api, api.sell(item), 409, buyer=BUYER | {"province": "QC"}),
-        api.call("POST", "/users", status=409, name="Roy", province="QC"),
-        api.call("PATCH", "/shop", status=409, iban=IBAN),
-        api.call("PATCH", "/shop", status=409, province="QC"),
-    ]
-    assert {refusal["code"] for refusal in refusals} == {"UPGRADE_UNFINISHED"}
+@pytest.mark.parametrize(("edition", "of_cancellation"), [(None, None), (2, 3)])
+def test_a_cancellation_has_the_latest_edition_unless_its_invoice_has_the_first(api, item, edition, of_cancellation):
+    with pytest.MonkeyPatch.context() as planted:
+        planted.setattr(invoices, "EDITION", edition)
+        wrong = issue(api, api.sell(item))
+    documents = [wrong, cancel(api, wrong), issue(api, api.sell(item))]
+    assert [invoices.get(each["number"]).edition for each in documents] == [edition, of_cancellation, 3]
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_3")
-def test_an_invoice_has_the_second_edition_as_soon_as_another_process_has_finished_the_upgrade(api, item):
-    sale = api.sell(item)
-    metadata_rows.record(upgrades.TO_1_3.fact, clocks.now().isoformat())
-    stored = invoices.get(issue(api, sale, buyer_order_number="7")["number"])
-    assert (stored.edition, stored.buyer_order_number) == (2, "7")
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_the_third_edition_waits_for_the_last_server_of_1_4_and_changes_no_issued_invoice(api, item):
-    def quote():
-        return api.request("POST", "/orders/quote.html", {"items": [item]}).text
-
-    kept, wrong = issue(api, api.sell(item)), issue(api, api.sell(item))
-    early = [kept, cancel(api, issue(api, api.sell(item)))]
-    page, early_quote = text_of(api, kept), quote()
-    metadata_rows.record(upgrades.TO_1_5.fact, clocks.now().isoformat())
-    late = [issue(api, api.sell(item)), cancel(api, wrong)]
-    assert [invoices.get(each["number"]).edition for each in early + late] == [2, 2, 3, 3]
-    assert text_of(api, kept) == page
-    assert ["paper-3.css" in each for each in (page, early_quote, quote())] == [False, False, True]
+def test_a_quote_has_the_page_of_the_latest_edition(api, item):
+    assert "paper-3.css" in api.request("POST", "/orders/quote.html", {"items": [item]}).text

@@ -144,11 +144,6 @@ def test_days_from_the_end_of_the_month_hold_for_later_sales_and_their_invoice(t
         assert trader.get(f"{trader.path}/statement?to={day}")["late_1_to_30"] == late
 
 
-def test_days_from_the_end_of_the_month_wait_for_the_upgrade(trader, during_upgrade_to_1_5):  # noqa: ARG001
-    refusal = trader.request("PUT", trader.path, {"limit": 100, "due_from_month_end": True}, status=409).json
-    assert refusal["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_a_customer_waits_until_each_sale_of_the_month_has_an_invoice(trader, today, monkeypatch):
     monkeypatch.setattr(uninvoiced_customers, "MAX_ACCOUNTS", 2)
 

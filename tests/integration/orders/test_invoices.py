@@ -285,13 +285,3 @@ def test_an_invoice_is_mailed_with_its_xml_and_a_quote_reserves_nothing(api, ite
     assert "Total (CAD) | $36.00" in quote.get_body(["plain"]).get_content()
     assert "36,00" in api.request("POST", "/orders/quote.html", basket).text
     assert api.get(f"/stocks/{item['product_id']}") == stock
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
-def test_nothing_of_invoices_is_stored_beside_older_servers(api):
-    refusals = [
-        api.call("PATCH", "/shop", status=409, city="Lyon"),
-        api.call("POST", "/users", status=409, **BUYER),
-        issue(api, api.sell(new_item()), 409),
-    ]
-    assert {refusal["code"] for refusal in refusals} == {"UPGRADE_UNFINISHED"}

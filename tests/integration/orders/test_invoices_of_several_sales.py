@@ -391,10 +391,3 @@ def test_it_is_mailed_with_its_xml_and_outlasts_the_erasure_of_its_customer(api,
     assert lines_of(api, invoice) == printed
     assert invoice_together(api, sales[2:], 422)["errors"][0]["param"] == "buyer.name"
     assert pick(invoice_together(api, sales[2:], buyer=BUYER), "on_account due_on") == ("0.00", None)
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_it_waits_for_the_upgrade(api, sell):
-    sale = sell()
-    assert invoice_together(api, [sale], 409)["code"] == "UPGRADE_UNFINISHED"
-    assert api.on(sale, "invoices")["is_collective"] is False

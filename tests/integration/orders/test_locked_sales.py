@@ -1,6 +1,5 @@
 """The sales of a locked till, and the numbers on offline slips."""
 
-from contextlib import nullcontext
 from datetime import datetime, timedelta
 from uuid import uuid4
 
@@ -10,7 +9,6 @@ from store_manager import clocks
 from store_manager.models.orders import number_of
 from store_manager.services.requests.idempotency_keys import derive_id
 from tests.support.shop.staff import Team, reopen
-from tests.support.upgrades import unfinished_upgrade
 
 
 @pytest.fixture
@@ -59,14 +57,12 @@ def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team
     assert timedelta(hours=11) < ends_at - clocks.system_time() <= timedelta(hours=12)
 
 
-@pytest.mark.parametrize("is_upgraded", [True, False])
-def test_the_number_of_a_slip_finds_a_sale_whose_first_attempt_failed(team, is_upgraded):
+def test_the_number_of_a_slip_finds_a_sale_whose_first_attempt_failed(team):
     key, sale = str(uuid4()), sale_of(team.product(1), 2)
     headers = {"Idempotency-Key": key}
     slip_number = number_of(derive_id("POST /sales", key))
-    with nullcontext() if is_upgraded else unfinished_upgrade():
-        assert team.owner.post("/sales", json=sale, headers=headers).json["code"] == "STOCK_SHORT"
-        booked = team.owner.post("/sales", json=sale | offline() | {"locked": True}, headers=headers).json
+    assert team.owner.post("/sales", json=sale, headers=headers).json["code"] == "STOCK_SHORT"
+    booked = team.owner.post("/sales", json=sale | offline() | {"locked": True}, headers=headers).json
     team.owner.post(f"/orders/{booked['order_id']}/review")
 
     def find(number):
@@ -74,4 +70,4 @@ def test_the_number_of_a_slip_finds_a_sale_whose_first_attempt_failed(team, is_u
 
     assert booked["number"] != slip_number
     assert find(booked["number"]) == [booked["order_id"]]
-    assert find(slip_number) == ([booked["order_id"]] if is_upgraded else [])
+    assert find(slip_number) == [booked["order_id"]]

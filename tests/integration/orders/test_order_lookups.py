@@ -5,15 +5,14 @@ from uuid import UUID
 import pytest
 
 from store_manager.dao import indexes as index_rows
+from store_manager.dao import orders as order_rows
 from store_manager.services.indexes import order_search
 from store_manager.services.orders import lifecycle
 from store_manager.services.orders.payment_entries import Tender
-from store_manager.services.system import upgrades
 from tests.support import audits
 from tests.support.shop.sale_items import CARD, new_item, stock_of
 from tests.support.shop.staff import Team, reopen
 from tests.support.shop.tills import TillClient, configured_shop, pick
-from tests.support.upgrades import unfinished_upgrade
 
 
 def find(api, **query):
@@ -116,11 +115,17 @@ def test_a_clerk_cancels_only_her_own_order_without_a_payment(app, monkeypatch):
         reopen(app)
 
 
-def test_the_audit_restores_a_lost_term_and_asks_for_none_from_before_the_upgrade(api):
+def test_the_audit_restores_a_lost_term_and_asks_for_none_of_a_sale_that_predates_the_index(api):
+    insert = order_rows.insert
+
+    def insert_as_version_1_3(order):
+        order.head.indexes_payments = None
+        return insert(order)
+
     item, payments = new_item(), [CARD | {"reference": "slip 9"}]
-    with unfinished_upgrade(upgrades.TO_1_4):
+    with pytest.MonkeyPatch.context() as planted:
+        planted.setattr(order_rows, "insert", insert_as_version_1_3)
         api.sell(item, payments=payments)
-        assert api.place(item, reference="WEB-9", status=409)["code"] == "UPGRADE_UNFINISHED"
     sale = api.sell(item, payments=payments)
     index_rows.remove(order_search.rows_of(lifecycle.get(UUID(sale["order_id"]))))
     [finding] = audits.find_wrong()

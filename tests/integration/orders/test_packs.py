@@ -97,12 +97,6 @@ def test_single_units_of_a_pack_come_back_for_their_part_of_its_price(api, can, 
     assert (returned["refunded"], available(api, can)) == (sale["total"], 30)
 
 
-def test_no_pack_is_opened_while_servers_may_run_that_would_take_it_back_whole(api, can, pack, request):
-    sale = api.sell(item(pack))
-    request.getfixturevalue("during_upgrade_to_1_3")
-    assert api.on(sale, "returns", items=[item(can)], status=409)["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_a_pack_is_exchanged_and_returned_without_a_receipt(api, can, pack):
     sale = api.sell(item(pack))
     api.on(sale, "exchanges", returned=[item(pack)], items=[item(can, 2)])
@@ -168,11 +162,6 @@ def test_a_count_of_a_pack_is_refused_with_the_sku_of_its_base(api, can, pack):
     assert can["product_id"] in str(api.call("POST", "/stocks", 422, **item(pack)))
     [line] = api.post("/batches/counts", {"lines": [{"sku": pack["sku"], "quantity": 2}]})["lines"]
     assert can["sku"] in line["problem"]["detail"]
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
-def test_no_pack_is_created_while_older_servers_may_run(api, can):
-    assert pack_of(api, can, 409)["code"] == "UPGRADE_UNFINISHED"
 
 
 def test_a_promotion_counts_packs_and_leaves_out_those_of_a_promoted_can(api, can, pack):

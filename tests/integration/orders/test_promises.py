@@ -120,12 +120,6 @@ def test_a_tills_record_brings_back_when_units_were_promised(shop):
     assert order_rows.find(other.head.order_id).head.promises == order.head.promises != None  # noqa: E711
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_beside_older_servers_an_order_stores_no_promise(shop):
-    order = shop.edit(shop.order_of(1), shop.units(2))
-    assert order_rows.find(UUID(order["order_id"])).head.promises is None
-
-
 def test_tracking_is_not_switched_by_any_way_while_an_order_has_the_product(shop, monkeypatch):
     monkeypatch.setattr(open_orders, "ORDERS_PER_READ", 3)
     switched_off = shop.batch("products", {"sku": shop.sku, "tracked": False})

@@ -241,9 +241,3 @@ def test_a_clerk_changes_a_quote_but_neither_prolongs_nor_moves_its_prices(app, 
         assert pick(listed, "label by discount") == [new["number"], "Ada", "3.11"]
     finally:
         reopen(app)
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_quotes_wait_for_the_upgrade(api):
-    assert save(api, item(product(), 1), status=409)["code"] == "UPGRADE_UNFINISHED"
-    assert api.call("PATCH", "/shop", quote_days=7, status=409)["code"] == "UPGRADE_UNFINISHED"

@@ -175,11 +175,3 @@ def test_neither_a_payment_from_a_card_nor_a_refund_onto_one_is_corrected(api):
         api.on(order, "payment", "PATCH", entry=entry, method="CASH", status=409)
     [which_payment] = api.on(order, "payment", "PATCH", method="CASH", status=400)["errors"]
     assert which_payment["param"] == "entry"
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_a_refund_is_corrected_only_after_the_upgrade(api):
-    item = new_item()
-    order = api.on(api.sell(item), "returns", items=[item])
-    assert api.on(order, "payment", "PATCH", entry=2, method="CASH", status=409)["code"] == "UPGRADE_UNFINISHED"
-    assert api.on(order, "payment", "PATCH", method="CASH")["payment_method"] == "CASH"

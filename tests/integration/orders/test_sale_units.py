@@ -34,7 +34,6 @@ from tests.support.crashes import CrashError, crash_in
 from tests.support.shop import shops
 from tests.support.shop.ledgers import balance, movements_of
 from tests.support.shop.money_shops import new_key
-from tests.support.upgrades import unfinished_upgrade
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -201,14 +200,14 @@ def test_a_late_plain_write_does_not_settle_a_later_change():
     assert crash_recovery.finish_change(sale.head.order_id)
 
 
-def test_during_an_upgrade_a_sale_reserves_and_stays_such_a_sale_afterwards():
+def test_a_pending_sale_that_an_older_release_has_reserved_is_resumed_or_rejected():
     product_id = new_product()
-    with unfinished_upgrade():
+    with pytest.MonkeyPatch.context() as planted:
+        planted.setattr(sold_units, "note_stocks", lambda order, _: (order, set()))
         resumed, rejected = (Sale(product_id).die_in(order_rows, "complete_sale") for _ in range(2))
-        assert (balance(product_id), resumed.read().head.settled) == ((100, 4), False)
-        Sale(product_id).send()
+    assert (balance(product_id), resumed.read().head.settled) == ((100, 4), False)
     assert (resumed.send().takes_at_once, rejected.recover().head.status) == (False, "REJECTED")
-    assert balance(product_id) == (96, 0)
+    assert balance(product_id) == (98, 0)
 
 
 def test_a_rejected_sale_puts_back_the_value_that_it_took(monkeypatch):

@@ -130,14 +130,6 @@ def test_a_customer_who_was_ready_keeps_the_freed_units_and_no_others(api, wante
     assert list_lacking(api, new) == lacking[:1]
 
 
-@pytest.mark.usefixtures("till", "during_upgrade_to_1_5")
-def test_during_the_upgrade_a_swap_queues_as_older_servers_see_it(api):
-    lamp = new_item(on_hand=1)
-    old, later = paid_order(api, lamp), api.place(lamp, allow_short=True)
-    _, new = swap(api, old, api.place(lamp, allow_short=True))
-    assert list_lacking(api, new, later) == [1, 0]
-
-
 @pytest.mark.usefixtures("till")
 def test_units_that_were_added_late_stay_late_in_a_swap(api):
     tile = new_item("1.00", 2, on_hand=3)

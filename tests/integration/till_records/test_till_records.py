@@ -32,7 +32,6 @@ from tests.support.database.keyspaces import own_keyspace, used
 from tests.support.shop import shops
 from tests.support.shop.locations import NORTH, add_till
 from tests.support.shop.tills import TillClient, pick
-from tests.support.upgrades import unfinished_upgrade
 
 pytestmark = pytest.mark.one_location
 
@@ -519,8 +518,3 @@ def test_a_record_costs_a_sale_no_statement_and_has_no_code(story):
     assert recorded.json.keys() - plain.json.keys() == {"till_records"}
     contents = b"".join(map(seals.unseal, story.front.records))
     assert not any(code.encode() in contents for code in story.codes)
-
-
-def test_applying_waits_for_the_end_of_an_upgrade(story):
-    with unfinished_upgrade():
-        assert story.front.post("/restore/applications", status=409)["code"] == "UPGRADE_UNFINISHED"
