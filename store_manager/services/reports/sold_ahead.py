@@ -3,7 +3,7 @@
 The ledger books such units as a surplus, and each movement stores what it adds to `Stock.sold_ahead`. The reports take
 that amount off the surplus. So the account follows the stock's shortage, and is zero without one.
 
-The account begins when the upgrade to 1.5 is finished. What was short until then is moved into it by one entry.
+The account begins when the upgrade to 1.5 was finished. What was short until then is moved into it by one entry.
 
 To clear the account of an archived or untracked product, restore it or track its stock again, and then count it.
 """

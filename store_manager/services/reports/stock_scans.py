@@ -141,15 +141,14 @@ def stopping_at_deadline(has_advanced: Callable[[], bool]) -> Iterator[None]:
             raise
 
 
-def estimate_progress(cursor: str | None) -> int | None:
-    """Return about how many percent of all stocks come before a cursor, or None for one of version 1.1.0."""
+def estimate_progress(cursor: str | None) -> int:
+    """Return about how many percent of all stocks come before a cursor."""
     if cursor is None:
         return 100
     position = paging.decode_cursor(cursor, re.compile(".+")) or ""
     if re.fullmatch(f".+/{PERCENT}", position):
         return int(position[-3:-1])
-    key = re.search("[0-9a-f]{32}$", position)
-    return None if key is None else min(int(100 * estimate_share(key[0])), 99)
+    return min(int(100 * estimate_share(position.split("/")[-1])), 99)
 
 
 def estimate_share(position: str) -> float:

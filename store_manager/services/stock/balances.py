@@ -623,7 +623,7 @@ def _refusal_error(product_id: UUID, decision: Decision) -> StoreError:
 # The list of changes
 
 
-def _store_plan(product: Product, place: StockPlace, operation: Operation) -> UUID | None:
+def _store_plan(product: Product, place: StockPlace, operation: Operation) -> UUID:
     """Note that a movement is about to be made, so that recovery can list it after a crash."""
     planned = change_log.describe(STOCK, place.product_id, clocks.now(), CHANGED, label=product.sku)
     return change_plans.store(planned, location=place.location, movement_id=operation.operation_id)

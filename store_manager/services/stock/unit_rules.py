@@ -71,7 +71,7 @@ def _reserve_more(balance: Balance, operation: Operation, units: int) -> Decisio
         return Decision(operation, balance, Refusal.SHORT)
     found = _count_units_to_find(balance, operation, units)
     if found:
-        operation = replace(operation, reason=MovementReason.FOUND, finds=operation.finds or Finds.SOLD_AHEAD)
+        operation = replace(operation, reason=MovementReason.FOUND)
     return accept(
         balance, operation, delta=found, reserved_delta=units, state=OperationState.HELD, held=operation.quantity
     )
