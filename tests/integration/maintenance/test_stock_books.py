@@ -6,16 +6,19 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from store_manager.services.system import past_upgrades
 from tests.support.planted.planted_books_bugs import BUGS, never_reverse_a_write_off, reverse_the_products_own_cost
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.owners import sign_in
 from tests.support.stateful import books
+from tests.support.upgrades import upgraded_at
 
 FEEDING_THE_BOOKS = ("orders", "stocks", "stock_books")
 
@@ -50,13 +53,13 @@ def test_a_planted_leak_is_found(new_keeper, monkeypatch, plant, action, words, 
     assert audit(keeper, grace_s=600) == []
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
 def test_what_older_servers_booked_is_no_finding(new_keeper, monkeypatch):
     keeper = new_keeper()
     reverse_the_products_own_cost(monkeypatch)
     never_reverse_a_write_off(monkeypatch)
     assert all((keeper.take_back_without_receipt(), keeper.count(0), keeper.count(30)))
-    assert audit(keeper) == []
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_2):
+        assert audit(keeper) == []
 
 
 def test_the_repair_finishes_an_interrupted_undo(new_keeper, monkeypatch):

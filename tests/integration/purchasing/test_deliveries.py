@@ -266,20 +266,3 @@ def test_the_products_of_a_renamed_supplier_get_its_name_and_keep_their_terms(ap
     api.call("PATCH", f"/products/{tea}", supplier=old)
     supplier_names.catch_up()  # the catalogue is read only after a renaming
     assert api.get(f"/products/{tea}")["supplier"] == old
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
-def test_what_older_servers_would_misread_waits(api):
-    tea = new_goods(5)
-    order, box = purchase(api, item(tea, 9)).sent(), transfer(api, item(tea, 1)).sent()
-    order.post("arrivals", item(tea, 2))
-    box.post("closing")
-    for document, step, items, body in (
-        (order, "arrivals", [item(tea, 1, free=1)], {}),
-        (order, "arrivals", [item(new_goods(), 1)], {"allow_more": True}),
-        (order, "corrections", [item(tea, 1)], {}),
-        (order, "returns", [item(tea, 1)], {"replace": True}),
-        (order, "freight", [], {"freight": 1}),
-        (box, "arrivals", [item(tea, 1)], {}),
-    ):
-        assert document.post(step, *items, **body, status=409)["code"] == "UPGRADE_UNFINISHED"

@@ -6,9 +6,10 @@ import pytest
 
 from store_manager import clocks
 from store_manager.dao import consignments as consignment_rows
-from store_manager.services.system import upgrades
+from store_manager.models.locations import ALL
+from store_manager.services.indexes.consignment_listings import scope_of
+from store_manager.services.purchasing import queries
 from tests.support.shop.purchasing import item, new_goods, purchase, transfer
-from tests.support.upgrades import unfinished_upgrade
 
 pytestmark = pytest.mark.usefixtures("chain")
 
@@ -42,7 +43,8 @@ def test_a_shops_reports_have_the_same_figures_without_the_consignments_of_other
         monkeypatch.setattr(consignment_rows, "find_many", lambda ids: asked.update(ids := list(ids)) or find_many(ids))
         return api.call("GET", f"{url}&location=north")[reports[url]], asked
 
-    with unfinished_upgrade(upgrades.TO_1_2):
+    with monkeypatch.context() as chain_wide:
+        chain_wide.setattr(queries, "scope_of", lambda kind, state, _: scope_of(kind, state, ALL))
         from_all_lists = {url: read(url) for url in reports}
     for url, (expected, asked_before) in from_all_lists.items():
         found, asked = read(url)

@@ -92,15 +92,6 @@ def test_a_wrong_order_names_its_field_and_is_not_stored(api):
     assert order.post("arrivals", item(product, 1), freight="-1", status=400)["errors"][0]["param"] == "freight"
 
 
-def test_both_documents_wait_for_the_end_of_an_upgrade(api, during_upgrade):  # noqa: ARG001
-    items = [item(str(uuid4()), 1)]
-    for path, body in (
-        ("/purchase-orders", {"supplier_id": str(uuid4())}),
-        ("/transfers", {"from": "main", "to": "x"}),
-    ):
-        assert api.call("POST", path, status=409, items=items, **body)["code"] == "UPGRADE_UNFINISHED"
-
-
 @pytest.mark.usefixtures("chain")
 def test_a_clerk_receives_goods_but_sees_no_cost_and_hides_no_loss(api, settings, database):
     product, app = new_goods(9, "7.77"), create_app(settings, database)

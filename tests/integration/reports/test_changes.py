@@ -226,7 +226,6 @@ def test_recovery_lists_a_change_that_a_colleague_has_overwritten_but_no_failed_
     assert listed(colleague, by=names[1]) == []
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_3")
 def test_a_change_that_a_crash_kept_off_the_list_comes_with_the_next_one_or_by_an_audit(
     app: Flask, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -13,11 +13,11 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.services.stock import cost_adjustments, first_values, replay_windows, set_up_costs
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades
 from tests.support.database.keyspaces import reset
 from tests.support.shop.new_shop import NewShop
 from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import unfinished_upgrade
+from tests.support.upgrades import upgraded_at
 
 pytestmark = pytest.mark.one_location
 
@@ -187,11 +187,10 @@ def test_recovery_brings_a_first_cost_that_its_request_could_not(shop):
 
 
 def test_the_first_cost_of_a_product_leaves_the_sales_of_version_1_4(shop):
-    with unfinished_upgrade(upgrades.TO_1_5):
-        shop.count(5)
-        shop.sell(2)
-        shop.go_to("01-02")
-        upgrades.finish()
+    shop.count(5)
+    shop.sell(2)
+    shop.go_to("01-02")
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_5):
         shop.go_to("01-04")
         shop.change_product(cost="4.00")
         assert shop.page() == {"revenue": 20, "result": 20, "initial_stock": 12, "closing_stock": 12}

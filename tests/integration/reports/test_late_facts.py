@@ -128,16 +128,6 @@ def test_a_corrected_cost_has_the_date_of_its_booking_for_the_stock_and_the_sale
     assert years == [("4000.00", "-400.00", "3600.00"), ("-3960.00", "396.00", "36.00")]
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_3")
-def test_a_count_keeps_the_date_of_its_booking_while_older_servers_may_run(app):
-    with on("12-30"):
-        shop = Shop(app)
-        shop.buy(10, 60)
-    with on("01-02"):
-        count(shop, 7)
-    assert roll_forward(shop, JANUARY) == [600, -180, 420, 0]
-
-
 @pytest.mark.parametrize(("day", "booked_at", "is_late"), [("05", "05T23:59", False), ("15", "16T00:00", True)])
 @pytest.mark.parametrize("fact", ["sale", "count"])
 def test_a_fact_is_late_from_the_first_minute_of_the_next_day(app, fact, day, booked_at, is_late):

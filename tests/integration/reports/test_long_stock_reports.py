@@ -71,15 +71,17 @@ def read_pages(api, url):
     return pages
 
 
-@pytest.mark.usefixtures("chain", "during_upgrade_to_1_3")
-def test_a_product_of_two_shops_counts_once_in_the_pages_of_the_value(app, monkeypatch):
+@pytest.mark.usefixtures("chain")
+def test_a_product_of_two_shops_counts_once_in_the_pages_of_the_value(app, monkeypatch, travel):
     api, category = Stockroom(app), shops.new_key()
     for _ in range(3):
         api.adjust(new_item(on_hand=5, cost=Decimal(2), category=category), 1, "north")
     seconds = (10**-number for number in count())
     monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 1)
     monkeypatch.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds)))
-    pages = read_pages(api, "/stocks/reports/value?location=all")
+    at = api.call("GET", "/stocks/reports/inventory")["at"]
+    travel.by(minutes=5)  # only a past moment is read in pages
+    pages = read_pages(api, f"/stocks/reports/value?location=all&at={at}")
     own = [line for page in pages for line in page["categories"] if line["category"] == category]
     assert [(line["products"], line["at_cost"]) for line in own] == [(1, "12.00")] * 3
 

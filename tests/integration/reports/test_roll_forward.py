@@ -3,7 +3,6 @@
 from collections import Counter
 from datetime import datetime
 from decimal import Decimal
-from types import SimpleNamespace
 from uuid import UUID
 
 import pytest
@@ -13,10 +12,9 @@ from store_manager.dao import stock_heads as stock_head_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.reports import accounting, roll_forward, stock_scans, stock_value
+from store_manager.services.reports import accounting, roll_forward, stock_scans
 from store_manager.services.reports.roll_forward import FIGURES
 from store_manager.services.requests.paging import encode_cursor
-from store_manager.services.system import upgrades
 from tests.support.hledger import hledger
 from tests.support.plugins.times import at
 from tests.support.shop.locations import chain_of_shops
@@ -138,7 +136,7 @@ def test_the_pages_of_a_large_store_add_up(api, monkeypatch):
     assert sums == [40, 0, 40, -8, 0, -8, -16, 8, 10, 66]
 
 
-def test_a_shop_reads_only_its_own_stocks_and_follows_an_older_servers_cursor(api, lamp, monkeypatch):
+def test_a_shop_reads_only_its_own_stocks_and_follows_a_cursor_from_before_it_had_a_branch(api, lamp, monkeypatch):
     with on("01-01", 2020):
         keys = {lamp, *(new_goods(1) for _ in range(4))}
         for key in keys - {lamp}:
@@ -157,22 +155,6 @@ def test_a_shop_reads_only_its_own_stocks_and_follows_an_older_servers_cursor(ap
     monkeypatch.setattr(stock_rows, "find_many", lambda ids: asked.update(ids) or find_many(ids))
     assert sorted(line["product_id"] for page in read_pages(api, url) for line in page["stocks"]) == sorted(keys)
     assert asked.isdisjoint(stock_id_of(UUID(key)) for key in keys)
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
-def test_beside_older_servers_the_value_report_has_their_cursors(api, monkeypatch):
-    for _ in range(2):
-        new_goods(1)
-    url = "/stocks/reports/value?location=main"
-    whole, seconds = Decimal(api.get(url)["total_at_cost"]), iter([1])
-    with monkeypatch.context() as hurried:
-        hurried.setattr(stock_value, "PRODUCTS_PER_READ", 1)
-        hurried.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds, 0)))
-        first = api.get(url)
-    assert api.get(f"/stocks?cursor={first['next']}")  # version 1.1.0 pages both by the list of products
-    upgrades.finish()
-    rest = api.get(f"{url}&cursor={first['next']}")
-    assert Decimal(first["total_at_cost"]) + Decimal(rest["total_at_cost"]) == whole > 0
 
 
 def test_units_without_a_value_stand_beside_the_amounts_until_their_first_valuation(api):

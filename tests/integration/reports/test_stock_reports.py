@@ -15,10 +15,11 @@ from store_manager.services.purchasing import transfers
 from store_manager.services.purchasing.steps import Item
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import flows
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades
 from tests.support.shop import shops
 from tests.support.shop.sale_items import new_item, one, pick
 from tests.support.shop.stock_api import Stockroom
+from tests.support.upgrades import upgraded_at
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -151,15 +152,13 @@ def audit(item):
     return [finding.what for finding in StockBooksCheck(GracePeriod(timedelta(0))).inspect(UUID(item["product_id"]))]
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
 def test_the_losses_of_an_older_server_stay_in_the_write_offs(api, monkeypatch, travel):
     item, since = new_item(on_hand=9), f"&from={clocks.now().date()}"
     lose_without_noting(api, item, monkeypatch)
-    assert [line["damaged"] for line in read_all(api, "write-offs", item, since)] == [1]
-    upgrades.finish()
-    travel.by(days=2)
-    assert [line["damaged"] for line in read_all(api, "write-offs", item, since)] == [1]
-    assert audit(item) == []
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_2):
+        travel.by(days=2)
+        assert [line["damaged"] for line in read_all(api, "write-offs", item, since)] == [1]
+        assert audit(item) == []
 
 
 def test_the_audit_finds_a_loss_that_its_stock_has_not_noted(api, monkeypatch, travel):

@@ -1,6 +1,7 @@
 """The rules of the stock's value as the manual gives them, the account for goods sold ahead, and the day of set-up."""
 
 import re
+from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
@@ -9,16 +10,17 @@ from uuid import UUID
 import pytest
 from cassandra.cqlengine.connection import get_session
 
+from store_manager import clocks
 from store_manager.database.statements import Statement
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.services.stock import moving_average, value_rules
-from store_manager.services.system import upgrades
+from store_manager.services.system import past_upgrades
 from tests.support.database.keyspaces import reset
 from tests.support.hledger import hledger
 from tests.support.shop.new_shop import NewShop
 from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import unfinished_upgrade
+from tests.support.upgrades import upgraded_at
 
 pytestmark = pytest.mark.one_location
 
@@ -76,6 +78,15 @@ def play_as_1_4(shop, example):
         patch.setattr(moving_average, "at_product_cost", lambda one, units: one and one.cost and at_cost(one, units))
         patch.setattr(value_rules, "_value_sold_ahead", lambda decision: decision.value)
         play(shop, example)
+
+
+@contextmanager
+def upgraded_after(play_before, shop, example):
+    """Book an example before the upgrade to 1.5, which is finished on 2 January."""
+    with upgraded_at(clocks.now() + timedelta(days=365), past_upgrades.TO_1_5):
+        play_before(shop, f"{example}. Wait until 2 January.")
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_5):
+        yield
 
 
 def audit(shop):
@@ -171,15 +182,11 @@ def test_the_account_has_the_number_of_the_surpluses_and_the_page_warns_until_it
     ],
 )
 def test_a_shortage_of_version_1_4_moves_into_the_account_and_exported_periods_stay(shop, before, held_by):
-    with unfinished_upgrade(upgrades.TO_1_5):
-        play_as_1_4(shop, f"{before}. Wait until 2 January.")
-        own = [{"account": "sold_ahead", "number": "2190"}]
-        assert shop.api.call("PATCH", "/shop", accounts=own, status=409)["code"] == "UPGRADE_UNFINISHED"
+    with upgraded_after(play_as_1_4, shop, before):
         december = shop.page(last="12-31"), export(shop, "hledger", last="12-31").text
         assert december[0][held_by] == 12
         assert audit(shop) == []
 
-        upgrades.finish()
         shop.go_to("01-04")
         page = shop.page()
         assert (page["sold_ahead"], page.get(held_by)) == (12, None)
@@ -212,10 +219,8 @@ PARTLY_SHORT = "The purchase cost is 2.00. Count 1. Sell 4"
     ],
 )
 def test_goods_that_were_short_at_the_upgrade_cost_once_what_was_paid(shop, play_before, before, after, books):
-    with unfinished_upgrade(upgrades.TO_1_5):
-        play_before(shop, f"{before}. Wait until 2 January.")
+    with upgraded_after(play_before, shop, before):
         december = shop.page(last="12-31"), export(shop, "hledger", last="12-31").text
-        upgrades.finish()
         play(shop, f"Wait until 4 January. {after}")
         page = shop.page()
         assert {line: page[line] for line in page.keys() - {"revenue", "purchases", "result"}} == books

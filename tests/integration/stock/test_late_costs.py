@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 from decimal import Decimal
+from functools import partial
 from unittest.mock import Mock, patch
 from uuid import UUID, uuid4
 
@@ -12,17 +13,21 @@ from store_manager.dao import consignments as consignment_rows
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.models.stocks import StockPlace
+from store_manager.services.purchasing import settling
 from store_manager.services.recovery import recovery
 from store_manager.services.reports.roll_forward import FIGURES
-from store_manager.services.stock import balances, consignment_moves, cost_adjustments, replay_windows
+from store_manager.services.stock import balances, consignment_moves, cost_adjustments, flows, replay_windows
 from store_manager.services.stock.cost_replay import Window
-from store_manager.services.system import upgrades
+from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.operations import Undo
+from store_manager.services.system import past_upgrades
 from tests.support.crashes import CrashError
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import held, item, new_goods, purchase, transfer
 from tests.support.shop.sale_items import pick
 from tests.support.stories import Shop
-from tests.support.upgrades import unfinished_upgrade
+from tests.support.upgrades import upgraded_at
 
 NO_GRACE = timedelta(seconds=-1)
 
@@ -313,15 +318,20 @@ def test_the_audit_finds_and_finishes_a_late_cost_that_has_not_arrived(shop, tra
     assert books(shop, order) == {"purchases": 60, "closing": 60}
 
 
-def test_what_was_booked_beside_older_servers_passes_the_audit_and_a_later_replay(shop):
-    with unfinished_upgrade(upgrades.TO_1_3):
-        order, mistake = shop.buy(10, 4), shop.buy(10, 400)
-        shop.sell(shop.units(5))
+def test_what_version_1_2_has_booked_passes_the_audit_and_a_later_replay(shop, monkeypatch):
+    """That version has no `late_costs`. Its undo itself books what the sales have cost too much."""
+    order, mistake = shop.buy(10, 4), shop.buy(10, 400)
+    shop.sell(shop.units(5))
+    undo = Undo({Flow.PURCHASES: Lot(-10, Decimal(-4000)), Flow.COST_OF_SALES: Lot(0, Decimal(990))}, Decimal("20.00"))
+    with monkeypatch.context() as older:
+        older.setattr(consignment_moves, "Operation", partial(consignment_moves.Operation, undo=undo))
+        older.setattr(cost_adjustments, "_correct_stocks", lambda *_: False)
         mistake.post("corrections", shop.units(10))
+    with monkeypatch.context() as older:
+        older.setattr(settling, "_list_cost_adjustments", lambda *_: ())
         order.post("freight", freight=10)
-        assert order.post("costs", shop.cost(5), status=409)["code"] == "UPGRADE_UNFINISHED"
-        assert not any(one.late_costs for one in balances.read_back(balances.get(UUID(shop.product_id)), since=None))
-        upgrades.finish()
+    assert not any(one.late_costs for one in balances.read_back(balances.get(UUID(shop.product_id)), since=None))
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_3):
         assert books(shop, order) == {"purchases": 50, "cost_of_sales": -20, "revaluations": -5, "closing": 25}
         order.post("costs", shop.cost(5))
         assert books(shop, order) == {"purchases": 60, "cost_of_sales": -25, "revaluations": -5, "closing": 30}
@@ -361,12 +371,13 @@ def test_freight_is_booked_in_time_and_recovery_takes_it_to_the_sales_of_the_las
     assert books(shop, order) == {"purchases": 60, "cost_of_sales": -36, "closing": 24}
 
 
-def test_the_audit_does_not_ask_older_sales_for_a_cost_that_older_servers_never_gave_them(shop, travel):
-    with unfinished_upgrade(upgrades.TO_1_3):
+def test_the_audit_does_not_ask_older_sales_for_a_cost_that_older_servers_never_gave_them(shop, travel, monkeypatch):
+    with monkeypatch.context() as older:
+        older.setattr(flows, "needs_replay", lambda _: False)
         shop.buy(1, 4)
         sell_ahead(shop, 3)
         shop.buy(2, 7)
-        upgrades.finish()
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_3):
         travel.by(hours=1)
         order, waiting = shop.buy(10, 4), shop.place(shop.units(2))
         shop.on(waiting, "payment", method="CARD")

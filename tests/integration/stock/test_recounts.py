@@ -1,12 +1,7 @@
 """A mistyped count and its correction leave the books of the right count, whatever was lost or found before."""
 
-from uuid import UUID, uuid4
-
 import pytest
 
-from store_manager.models.stocks import Action
-from store_manager.services.stock import group_commit
-from store_manager.services.stock.operations import Operation
 from tests.support.shop.locations import chain_of_shops
 from tests.support.stateful.books import note_moment
 from tests.support.stories import SEEDS, Shop, compare
@@ -159,11 +154,3 @@ def test_a_late_cost_keeps_a_confirmed_surplus_apart_from_a_reversed_one(app):
     shop.count(51)
     order.post("costs", shop.cost(40))
     assert stock(shop)["value"] == "684.00"
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_3")
-def test_two_counts_in_one_write_store_no_flow_that_the_last_release_lacks(app):
-    stock_up(shop := Shop(app), 10)
-    counts = [Operation(Action.COUNT, uuid4(), quantity) for quantity in (0, 20)]
-    done, head, _ = group_commit._commit_operations(UUID(shop.product_id), counts, None, None)
-    assert ([list(one.movement.flows) for one in done], head.flows) == ([[], ["turned_up"]], {})

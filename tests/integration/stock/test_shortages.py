@@ -12,18 +12,18 @@ from store_manager.http import access
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.maintenance.audit.stocks import StockCheck
-from store_manager.services.catalogue import low_stock
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import rules
-from store_manager.services.upkeep import finishing_upgrades
+from store_manager.services.system import past_upgrades
 from tests.support import stories
 from tests.support.crashes import crash_in
 from tests.support.shop.locations import chain_of_shops, limit_caller
 from tests.support.shop.sale_items import pick
 from tests.support.stateful.books import note_moment
+from tests.support.upgrades import upgraded_at
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
 
@@ -249,21 +249,6 @@ def test_the_flag_needs_the_right_to_adjust_stock(shop, monkeypatch):
     shop.sell(shop.units(1))
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
-def test_beside_older_servers_all_reserved_units_stay_on_hand(app, monkeypatch):
-    shop = Shop(app)
-    shop.change(1, unit_cost=4)
-    assert shop.sell_anyway(8, status=409)["code"] == "UPGRADE_UNFINISHED"
-    order = shop.place(shop.units(1))
-    monkeypatch.setattr(low_stock, "add_before_shortage", lambda *_: None)  # an older server has no such list
-    shop.sell(shop.units(1), sold_at=note_moment())
-    assert shop.is_listed_as_short()
-    finishing_upgrades.finish()
-    assert (shop.state(), shop.is_listed_as_short(), shop.audit()) == ((1, 1, 0, 1), True, [])
-    shop.on(order, verb="DELETE")
-    assert (shop.state(), shop.audit()) == ((0, 0, 0, 0), [])
-
-
 @pytest.fixture
 def plant_sold_ahead(shop, database, settings):
     def plant(units):
@@ -281,13 +266,13 @@ def test_the_audit_finds_a_shortage_that_the_movements_do_not_explain(shop, plan
     assert shop.audit() == [Code.SHORTAGE_WRONG]
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
 def test_the_audit_excuses_an_older_debt_only_up_to_the_units_that_were_found(shop, plant_sold_ahead):
     shop.change(3, "FOUND")
-    plant_sold_ahead(3)
-    assert shop.audit() == []
-    plant_sold_ahead(4)
-    assert shop.audit() == [Code.SHORTAGE_WRONG]
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_4):
+        plant_sold_ahead(3)
+        assert shop.audit() == []
+        plant_sold_ahead(4)
+        assert shop.audit() == [Code.SHORTAGE_WRONG]
 
 
 def test_the_audit_finds_a_short_stock_that_offers_units(shop, monkeypatch):

@@ -7,6 +7,7 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra.cqlengine.connection import get_session
 
+from store_manager import clocks
 from store_manager.database.statements import Statement
 from store_manager.errors import Conflict
 from store_manager.http import access
@@ -15,12 +16,12 @@ from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import low_stock
-from store_manager.services.stock import balances, reservations
-from store_manager.services.system import upgrades
+from store_manager.services.stock import balances, moving_average, reservations
 from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
 from tests.support.shop.sale_items import new_item, one, pick
 from tests.support.shop.stock_api import Stockroom
+from tests.support.upgrades import upgraded_at
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -116,20 +117,19 @@ def test_only_a_role_that_sees_costs_sees_values(api, monkeypatch, role):
         assert ("917.31" in api.send("GET", path).text) == (role == "manager"), path
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_a_store_that_is_upgraded_with_stock_gets_values_once_the_old_servers_are_gone(api):
-    item = new_item(on_hand=10, cost=Decimal(3))
-    sale = api.sell(one(item, quantity=2))
-    api.on(sale, "returns", items=[one(item)])
-    assert api.adjust(item, 2, unit_cost=5, status=409)["code"] == "UPGRADE_UNFINISHED"
-    api.revalue(item, 5, status=409)
+def test_a_stock_that_version_1_0_has_left_without_a_value_gets_one_with_its_next_delivery(api, monkeypatch):
+    with monkeypatch.context() as older:
+        older.setattr(moving_average, "at_product_cost", lambda *_: None)
+        item = new_item(on_hand=10, cost=Decimal(3))
+        sale = api.sell(one(item, quantity=2))
+        api.on(sale, "returns", items=[one(item)])
     assert pick(api.stock(item), "quantity value") == (9, None)
-    upgrades.finish()
-    assert pick(api.adjust(item, 1, unit_cost=13), "value_delta opening_value") == ("40.00", "27.00")
-    api.on(sale, "returns", items=[one(item)])
-    assert pick(api.stock(item), "quantity value") == (11, "44.00")
-    assert pick(api.revalue(item, "4.5"), "delta reason value_delta") == (0, "REVALUED", "5.50")
-    assert audit(item) == []
+    with upgraded_at(clocks.now()):
+        assert pick(api.adjust(item, 1, unit_cost=13), "value_delta opening_value") == ("40.00", "27.00")
+        api.on(sale, "returns", items=[one(item)])
+        assert pick(api.stock(item), "quantity value") == (11, "44.00")
+        assert pick(api.revalue(item, "4.5"), "delta reason value_delta") == (0, "REVALUED", "5.50")
+        assert audit(item) == []
 
 
 def test_the_undo_of_a_delivery_takes_back_the_value_that_it_added(api):

@@ -1,6 +1,7 @@
 """Value stays in the books where two features meet: counts, offline sales, undos, returns and retired products."""
 
 from collections import Counter
+from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
 from unittest.mock import patch
@@ -19,12 +20,12 @@ from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.orders import stock_replay
 from store_manager.services.recovery import recovery
 from store_manager.services.reports import stock_scans
-from store_manager.services.stock import balances, flows
-from store_manager.services.system import upgrades
+from store_manager.services.stock import balances, flows, group_commit
+from store_manager.services.system import past_upgrades
 from tests.support.shop import shops
 from tests.support.shop.sale_items import new_item, one, pick
 from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import unfinished_upgrade
+from tests.support.upgrades import upgraded_at
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -244,16 +245,13 @@ def test_an_undo_corrects_the_cost_of_what_has_left_since(api):
     assert books_of(item) == {"purchases": 40, "cost_of_sales": -8, "losses": -4}
 
 
-@pytest.mark.parametrize("is_upgraded", [True, False])
-def test_recovery_finishes_an_undo_or_beside_older_servers_its_next_attempt(api, request, travel, is_upgraded):
-    if not is_upgraded:
-        request.getfixturevalue("during_upgrade_to_1_3")
+def test_recovery_finishes_an_undo(api, travel):
     item = new_item(on_hand=None, name=shops.new_key())
     batch = api.deliver_in_batch(item, 400)
     api.sell(one(item))
     api.adjust(item, 10, unit_cost=4)
     interrupt_undo(api, batch, order_rows, "replace_stock_values")
-    assert api.margin(item)[0] == ("4.00" if is_upgraded else "400.00")
+    assert api.margin(item)[0] == "4.00"
     travel.by(minutes=5)  # the batch waits for late writes
     assert api.undo(batch) == []
     assert (api.worth(item), api.margin(item)) == ((9, "36.00"), ("4.00", "0.00"))
@@ -268,9 +266,18 @@ def test_an_undo_that_reaches_the_stock_after_recovery_changes_nothing(api):
     assert (api.worth(item), api.margin(item)[0]) == ((19, "3838.00"), "202.00")
 
 
+@contextmanager
+def storing_without(**columns):
+    """Let new movements have these empty columns, as those of a version that lacks them."""
+    build = group_commit._build_movement
+    with pytest.MonkeyPatch.context() as older:
+        older.setattr(group_commit, "_build_movement", lambda *given: build(*given).replace(**columns))
+        yield
+
+
 def test_a_persons_note_makes_no_undo_in_the_stock_or_in_its_ledger(api):
     item = api.stocked()
-    with unfinished_upgrade(upgrades.TO_1_3):
+    with storing_without(is_undo=None):
         assert api.undo(api.deliver_in_batch(item, 4)) == []
     assert api.undo(api.deliver_in_batch(item, 4)) == []
     api.adjust(item, -1, reason="CORRECTION", note="Taken back: by the driver")
@@ -296,21 +303,19 @@ def test_the_undo_of_imported_purchase_orders_does_the_same(api, unit_cost, valu
     assert books_of(item) == books
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_2")
-def test_beside_older_servers_nothing_new_is_stored_and_their_undo_counts_against_its_original(api, travel):
+def test_an_undo_of_version_1_1_counts_against_its_original(api, travel):
     item = api.stocked()
     line = {"product_id": item["product_id"], "delta": -2, "reason": "LOST"}
     batches = [api.deliver_in_batch(item, 4), api.call("POST", "/batches/adjustments", lines=[line], status=207)]
     travel.by(days=2)
-    assert [api.undo(batch) for batch in batches] == [[], []]
-    api.count(item, 0)
-    assert api.count(item, 10)["value"] == "40.00"
-    stock = balances.get(UUID(item["product_id"]))
-    assert (stock.missing, [row.flows for row in stock_scans.walk_back(stock) if row.flows]) == (None, [])
-    upgrades.finish()
-    assert books_of(item) == {"purchases": 40, "losses": -40, "surpluses": 40}
-    later = f"&from={clocks.now() - timedelta(days=1):%F}"
-    assert api.report("write-offs", item, "lost missing corrected value", later) == [(-2, 10, 0, "32.00")]
+    with storing_without(is_undo=None, flows={}):
+        assert [api.undo(batch) for batch in batches] == [[], []]
+        api.count(item, 0)
+        assert api.count(item, 10)["value"] == "40.00"
+    with upgraded_at(clocks.now(), past_upgrades.TO_1_2):
+        assert books_of(item) == {"purchases": 40, "losses": -40, "surpluses": 40}
+        later = f"&from={clocks.now() - timedelta(days=1):%F}"
+        assert api.report("write-offs", item, "lost missing corrected value", later) == [(-2, 10, 0, "32.00")]
 
 
 def test_a_past_stock_does_not_follow_todays_product(api):

@@ -81,10 +81,9 @@ def test_an_unknown_cost_never_counts_as_zero():
     assert apply(Balance(0, 0, 7, Decimal("0.00")), Action.ADJUST, 2).after.value is None
 
 
-@pytest.mark.parametrize(("replays_as_1_4", "value"), [(False, Decimal("36.00")), (True, None)])
-def test_any_units_that_come_give_a_stock_its_first_value_once_the_upgrade_is_finished(replays_as_1_4, value):
+def test_any_units_that_come_give_a_stock_its_first_value():
     product = product_of().replace(purchase_cost=Decimal("3.00"))
-    assert apply(Balance(10, 0, 7, replays_as_1_4=replays_as_1_4), Action.COUNT, 12, product).after.value == value
+    assert apply(Balance(10, 0, 7), Action.COUNT, 12, product).after.value == Decimal("36.00")
 
 
 @pytest.mark.parametrize(
