@@ -24,6 +24,7 @@ import requests
 from store_manager import logs, machine_files, readiness
 from store_manager.database import connections
 from store_manager.errors import StoreError
+from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import discovery, member_state  # noqa: F401 - a start imports it late
 from store_manager.hosting.network import first_page_server, mdns, shop_certificates  # noqa: F401 - a start imports them late
 from store_manager.hosting.node import jars, parent_watch
@@ -35,7 +36,8 @@ from store_manager.hosting.upgrade.self_upgrade import CHECKOUT
 from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod, Severity
 from store_manager.maintenance.backups.saving import with_long_timeouts
-from store_manager.schema import migrations
+from store_manager.schema import conversion, migrations
+from store_manager.schema.errors import TRANSIENT_ERRORS
 from store_manager.services.access import keys
 from store_manager.services.access.roles import OWNER
 from store_manager.settings import Settings, load
@@ -43,13 +45,49 @@ from store_manager.settings import Settings, load
 READY_TIMEOUT_S = 120
 PATHS = ("/readyz", "/counter", "/office", "/products", "/orders")
 
+THROUGH_1_5 = "git checkout -B shop && git branch -f 1.5 d3fcba5d && git branch -u 1.5 && make upgrade"
+"""`make upgrade` takes the upstream of its branch. A machine that has joined may have a detached HEAD, and so none."""
+
+BEYOND_1_5 = "git branch -u origin/HEAD && make upgrade"
+
+TWO_WAYS = f"""\
+This shop of three machines has not finished the upgrade to 1.5.0, which this version needs. You have two ways:
+- To keep selling, go through 1.5.0. Run this on one machine after the other, also where 1.5.0 is installed already:
+    {THROUGH_1_5}
+  When all three have 1.5.0 and work, they finish that upgrade by themselves. Wait a few minutes, then run on each:
+    {BEYOND_1_5}
+- Or close the shop, make a backup, and stop all three stores. Restore the backup with this version on one machine,
+  and grow again from there.
+See docs/how-to/upgrade-an-older-version.md."""
+
 
 def download() -> None:
-    """Fetch the jars of this version. Those of the present version stay."""
+    """Fetch the jars of this version. Those of the present version stay. Raises StoreError, which ends the upgrade."""
+    _refuse_older_shared_data()
     for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
         jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release))
     if member_state.exists():  # one of several machines gets no check
         _mention_outdated_unit()
+
+
+def _refuse_older_shared_data() -> None:
+    """Raise DeploymentInvalid if the data need a conversion, which can't run while the other machines sell."""
+    membership = member_state.find()
+    if membership is None or not membership.roster.is_shared:
+        return
+    logs.configure("CRITICAL", "console")
+    try:
+        with closing(connections.connect(load())) as database:
+            is_older = conversion.is_needed(database)
+    except TRANSIENT_ERRORS as error:
+        if membership.node_serial is None:  # it has never had a node, and may need this version to join at all
+            return
+        raise DeploymentInvalid(
+            "The shop's database does not say whether it can take this version. The two other machines must sell "
+            f"while this one is upgraded. Start or replace them.\n{error.message}"
+        ) from error
+    if is_older:
+        raise DeploymentInvalid(TWO_WAYS)
 
 
 def check() -> None:

@@ -16,7 +16,7 @@ from store_manager import clocks
 from store_manager.cli import main
 from store_manager.hosting.run import data_copies
 from store_manager.hosting.system import version_switch
-from store_manager.hosting.upgrade import self_upgrade
+from store_manager.hosting.upgrade import self_upgrade, trial_run
 from store_manager.utils import clock_records
 from tests.support.waiting import eventually
 
@@ -158,6 +158,21 @@ def test_each_upgrade_keeps_only_its_own_copy_also_from_a_detached_head():
         assert (read_version(), read_copies()) == (version, [f"sold before {version}"])
         git("checkout", "--detach")
     assert "newest version already" in make_upgrade()
+
+
+@pytest.mark.parametrize("checkout", ["HEAD", "--detach", "-bmine"])
+def test_the_commands_for_an_older_shop_lead_to_the_named_commit_and_then_to_the_newest(checkout):
+    publish("2")
+    named = subprocess.check_output(["git", "-C", "../origin", "rev-parse", "HEAD"], text=True).strip()
+    publish("3")
+    git("checkout", checkout)
+    git("fetch")  # as the refused upgrade has done
+    versions = []
+    for command in (trial_run.THROUGH_1_5, trial_run.THROUGH_1_5, trial_run.BEYOND_1_5):
+        subprocess.run(["sh", "-c", command.replace("d3fcba5d", named).removesuffix("&& make upgrade")], check=True)
+        make_upgrade()
+        versions.append(read_version())
+    assert versions == ["2", "2", "3"]
 
 
 @pytest.mark.parametrize(("days", "doubt", "left"), [(29, 0, 1), (31, 0, 0), (31, 31, 1)])
