@@ -27,7 +27,7 @@ from tests.support.servers import kubernetes, s3_server
 from tests.support.servers.kubernetes import container, run_container
 from tests.support.waiting import PATIENCE_S, until
 
-RELEASE_1_4 = "6ec018a6"
+RELEASE_1_4, LAST_RELEASE = "6ec018a6", "d3fcba5d"
 PAGE = ROOT / "docs/how-to/kubernetes.md"
 APPLY = "kubectl apply --validate=strict -k compose/kubernetes/my-shop"
 SERVERS = "deployment/store-manager"
@@ -87,13 +87,16 @@ def describe_pod(operator, workload):
     return declared["image"], declared["envFrom"]
 
 
-@pytest.fixture(scope="module")
-def released(tmp_path_factory):
-    """Give a folder with the files of 1.4.0."""
-    folder = tmp_path_factory.mktemp("released")
-    archive = subprocess.run(["git", "archive", RELEASE_1_4], cwd=ROOT, capture_output=True, check=True).stdout
+def export(commit, folder):
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=True).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
     return folder
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory):
+    """Give a folder with the files of 1.4.0, whose job has a fixed name."""
+    return export(RELEASE_1_4, tmp_path_factory.mktemp("released"))
 
 
 @pytest.fixture(scope="module")
@@ -275,9 +278,25 @@ def restore(operator, keyspace):
     return log
 
 
-def test_the_containers_serve_back_up_audit_and_restore_and_the_first_key_never_returns(
-    operator, connection, storage, released
-):
+def test_a_server_of_the_last_release_is_ready_until_the_upgrade_is_finished(operator, connection, tmp_path_factory):
+    last_release = export(LAST_RELEASE, tmp_path_factory.mktemp("last-release"))
+    overlay, [port] = read_overlay(last_release / "docs/how-to/kubernetes.md"), kubernetes.find_free_ports(1)
+    set_values(overlay, **connection, HTTP_HOST="127.0.0.1", HTTP_PORT=port)
+    [job] = apply(operator, overlay, last_release)
+    run_container(operator, f"job/{job}", code=last_release)
+
+    overlay["images"][0]["newTag"] = "next"
+    [job] = apply(operator, overlay)
+    run_container(operator, f"job/{job}")
+    with server(operator, port, code=last_release):
+        assert call(port, "/readyz") == 200
+        run_container(operator, SERVERS, "audit", "--finish-upgrade")
+        until(lambda: call(port, "/readyz") == 503, "the old server is fenced off")
+    with server(operator, port):
+        assert call(port, "/readyz") == 200
+
+
+def test_the_containers_serve_back_up_audit_and_restore_and_the_first_key_never_returns(operator, connection, storage):
     generate = f"PYTHONPATH={ROOT} {sys.executable} -c '{SCRIPT}'"
     operator.run(re.sub(r"docker run --rm \S+", generate, find_block(PAGE, "keys generate")))
     key = operator.run(find_block(PAGE, "base64").splitlines()[0])
@@ -295,7 +314,7 @@ def test_the_containers_serve_back_up_audit_and_restore_and_the_first_key_never_
         assert call_with_key("/products", body={"sku": "M-1", "name": "Mouse", "price": "29.99"}) == 201
         process.terminate()
         assert key.strip() not in process.stdout.read()
-    with server(operator, port, code=released):
+    with server(operator, port):
         assert call_with_key("/keys") == 200
 
     assert "Revoked" in run_container(operator, SERVERS, "keys", "revoke", "First key")

@@ -6,6 +6,7 @@ The machines are on loopback. They need the package registries, and the history 
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -16,6 +17,7 @@ import pytest
 
 from benchmarks import checkouts
 from store_manager.database.connections import connect
+from store_manager.hosting.upgrade import trial_run
 from store_manager.settings import Settings
 from store_manager.settings.loading import to_environment
 from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for
@@ -24,9 +26,19 @@ from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(2400)]
 
-LAST_RELEASE = "6ec018a6"
+LAST_RELEASE = "d3fcba5d"
 KEYSPACE = Settings().cassandra_keyspace
 GATE = "import store_manager.services.system.upgrades as gates; print('open' if gates.read() else 'closed', end='!')"
+AS_IF_FROM_1_4 = f"""
+database.raw.execute(
+    "UPDATE {KEYSPACE}.schema_migrations SET outcome = 'applied' "
+    "WHERE book = 'store' AND name = '0015_begin_the_upgrade_to_1_5'"
+)
+"""
+"""A store that has needed this migration comes from 1.4.0, and has not finished that upgrade."""
+
+FINISH_AS_1_5 = "from store_manager.services.upkeep import finishing_upgrades; finishing_upgrades.finish()"
+LIST_TABLES = "print(*database.cluster.metadata.keyspaces[database.keyspace].tables)"
 
 
 def type_in(folder, command, environment=(), status=0):
@@ -53,8 +65,8 @@ class Clone(Computer):
     def upgrade(self, status=0):
         return type_in(self.folder, "make upgrade", self.environment, status)
 
-    def read_gate(self):
-        return type_in(self.folder, f'echo "{GATE}" | .venv/bin/store-manager shell', self.environment)
+    def run_script(self, script):
+        return type_in(self.folder, f"echo {shlex.quote(script)} | .venv/bin/store-manager shell", self.environment)
 
 
 def publish(origin):
@@ -107,9 +119,21 @@ def upgrade_while_selling(shop, machine):
     assert shop.get(machine, "/health")["build"] == shop.commit
 
 
-def test_one_machine_is_upgraded_and_sells_beside_two_of_the_last_release(shop):
+def test_a_shop_that_has_not_finished_its_last_upgrade_is_refused_before_anything_pauses(shop):
     copy_present_code(shop.origin)
     shop.commit = publish(shop.origin)
+    shop.target = third = shop.computers[2]
+    shop.await_sales()
+    before = shop.get(third, "/health")["build"]
+    third.run_script(AS_IF_FROM_1_4)  # the leader has just looked for an upgrade, and looks again only in 20 minutes
+    with shop.without_failure():
+        assert trial_run.TWO_WAYS in third.upgrade(status=2)
+    assert "waits for `make upgrade`" not in third.log.read_text()
+    assert shop.get(third, "/health")["build"] == before
+    third.run_script(FINISH_AS_1_5)
+
+
+def test_one_machine_is_upgraded_and_sells_beside_two_of_the_last_release(shop):
     upgrade_while_selling(shop, shop.computers[2])
 
 
@@ -132,7 +156,6 @@ def test_a_version_that_does_not_start_is_taken_back_but_its_change_of_the_data_
     package, third = shop.origin / "store_manager", shop.computers[2]
     (shop.origin / "migrations/0099_begin.py").write_text('"""A release."""\n\n\ndef migrate(step):\n    pass\n')
     edit(package / "schema/packaged.py", ",\n)", ',\n    "0099_begin",\n)')
-    edit(package / "services/system/upgrades.py", '"),\n)\n', '"),\n    Upgrade("9.0.0", "0099_begin", "drill"),\n)\n')
     edit(
         package / "hosting/run/startup.py",
         "    stand_in.make_way()\n",
@@ -151,7 +174,7 @@ def test_the_last_release_takes_that_version_back_too(shop):
     with shop.without_failure():
         assert "has its former version again" in second.upgrade(status=2)
         shop.await_protection(*shop.computers)
-    assert shop.get(second, "/health")["version"] == "1.4.0"
+    assert shop.get(second, "/health")["version"] == "1.5.0"
 
 
 def test_no_machine_is_upgraded_while_another_is_down(shop):
@@ -171,11 +194,14 @@ def test_no_machine_is_upgraded_while_another_is_down(shop):
     shop.await_protection(*shop.computers)
 
 
-def test_the_gate_opens_when_all_three_have_passed(shop):
+def test_the_gate_opens_and_the_last_release_is_fenced_off_when_all_three_have_passed(shop):
     first, _, third = shop.computers
     for machine in shop.computers:
-        assert "closed!" in third.read_gate()
+        assert "closed!" in third.run_script(GATE)
+        assert "words" in third.run_script(LIST_TABLES).split()
         upgrade_while_selling(shop, machine)
-    shop.wait(lambda: "open!" in first.read_gate(), "the gate opens")
+    with shop.without_failure():
+        shop.wait(lambda: "open!" in first.run_script(GATE), "the gate opens")
+    assert "words" not in first.run_script(LIST_TABLES).split(), "the last release can't start without this table"
     shop.till.close()
     shop.require_clean_audit(first)

@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.hosting import systemd_host as host
 from tests.support.hosting.cluster_commands import ROOT
-from tests.support.hosting.debian_images import ORIGIN, RELEASE
+from tests.support.hosting.debian_images import ORIGIN
 from tests.support.hosting.systemd_host import SHOP, SHOP_ADDRESS, SHOP_NAME, as_owner, as_root, curl
 from tests.support.waiting import eventually, until
 
@@ -20,6 +20,7 @@ pytestmark = [
     pytest.mark.skipif(not host.can_run(), reason=f"needs root, and {', '.join(host.PROGRAMS)}"),
 ]
 
+LAST_RELEASE, VERSION_1_4 = "d3fcba5d", "6ec018a6"
 URL = f"https://{SHOP_ADDRESS}:5000"
 SERVICE, INHIBITOR = "store-manager.service", "store-manager-awake.service"
 MOUNT_POINT = "/mnt/store-manager"
@@ -121,6 +122,29 @@ def is_disk_mounted():
 def reboot():
     host.switch_off()
     host.boot()
+
+
+def open_shop_of(release, till):
+    host.renew(release)
+    as_owner(f"mkdir ~/backups && make setup ARGS='--yes --name \"{SHOP_NAME}\" --backup-to ~/backups'")
+    till.open()
+    till.require_all_sales()
+
+
+def require_rollback(till):
+    """Follow the manual's rollback. The release then sells and backs up under the present unit."""
+    manual = (ROOT / "docs/how-to/upgrade.md").read_text().partition("## Roll back\n")[2]
+    unit = as_root(f"systemctl cat {SERVICE}")
+    as_owner(f"sudo systemctl stop {SERVICE}")
+    as_owner(manual.partition("```sh\n")[2].partition("```")[0])
+    del till.sold[1:]  # as the manual says, the data are those from before the upgrade
+
+    reboot()
+
+    till.require_all_sales()
+    assert till.call("/health")["build"] == as_owner("git rev-parse --short=12 origin/main~").strip()
+    assert (as_root(f"systemctl cat {SERVICE}"), show(SERVICE, "NRestarts")) == (unit, "0")
+    assert "encrypted, verified" in as_owner(".venv/bin/store-manager backup")
 
 
 class TestANewShop:
@@ -241,11 +265,25 @@ class TestANewShop:
 
 
 class TestAShopOfTheLastRelease:
-    def test_it_upgrades_under_its_old_unit_and_is_told_to_run_the_setup_again(self, till):
-        host.renew(RELEASE)
-        as_owner(f"mkdir ~/backups && make setup ARGS='--yes --name \"{SHOP_NAME}\" --backup-to ~/backups'")
-        till.open()
+    def test_it_upgrades_under_its_unit_and_needs_no_further_step(self, till):
+        open_shop_of(LAST_RELEASE, till)
+        commit = host.publish()
+        main_pid = show(SERVICE, "MainPID")
+
+        upgrade = as_owner("make upgrade")
+
+        assert "make setup" not in upgrade
+        assert (till.call("/health")["build"], show(SERVICE, "MainPID")) == (commit, main_pid)
         till.require_all_sales()
+        assert URL in status(ALL_IS_WELL)
+
+    def test_the_release_sells_after_the_manuals_rollback(self, till):
+        require_rollback(till)
+
+
+class TestAShopWithAnOutdatedUnit:
+    def test_it_upgrades_under_its_old_unit_and_is_told_to_run_the_setup_again(self, till):
+        open_shop_of(VERSION_1_4, till)
         commit = host.publish()
         main_pid = show(SERVICE, "MainPID")
 
@@ -267,15 +305,4 @@ class TestAShopOfTheLastRelease:
         assert curl(f"http://{SHOP_ADDRESS}/")[0] == 200
 
     def test_the_release_sells_under_the_new_unit_after_the_manuals_rollback(self, till):
-        manual = (ROOT / "docs/how-to/upgrade.md").read_text().partition("## Roll back\n")[2]
-        unit = as_root(f"systemctl cat {SERVICE}")
-        as_owner(f"sudo systemctl stop {SERVICE}")
-        as_owner(manual.partition("```sh\n")[2].partition("```")[0])
-        del till.sold[1:]  # as the manual says, the data are those from before the upgrade
-
-        reboot()
-
-        till.require_all_sales()
-        assert till.call("/health")["build"] == as_owner("git rev-parse --short=12 origin/main~").strip()
-        assert (as_root(f"systemctl cat {SERVICE}"), show(SERVICE, "NRestarts")) == (unit, "0")
-        assert "encrypted, verified" in as_owner(".venv/bin/store-manager backup")
+        require_rollback(till)

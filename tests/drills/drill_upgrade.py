@@ -28,6 +28,9 @@ from tests.support.waiting import eventually, until
 pytestmark = pytest.mark.timeout(2400)
 
 NETWORK, UNITS = "127.0.73", 100_000
+VERSION_1_2, VERSION_1_3, LAST_RELEASE = "0146a8d1", "a6b444c3", "d3fcba5d"
+"""Version 1.3.0 is the first that has `make upgrade`."""
+
 SYSTEMCTL = """\
 if [ $1 = start ]; then
   touch ../enabled ../active
@@ -141,6 +144,10 @@ class Shop:
         self.type(f'echo "{damage}" | .venv/bin/store-manager shell')
         assert self.call(f"/stocks/{mug}")["quantity"] == 6
 
+    def is_upgrade_finished(self):
+        script = "from store_manager.services.system import upgrades; print(upgrades.read())"
+        return "True" in self.type(f"echo '{script}' | .venv/bin/store-manager shell").splitlines()
+
     def require_all_sales_on(self, commit):
         self.sell()
         assert self.call("/health")["build"] == commit
@@ -173,24 +180,35 @@ def set_up_by(release, top):
 
 @pytest.fixture(scope="module")
 def shop(tmp_path_factory):
-    with set_up_by("0146a8d1", tmp_path_factory.mktemp("upgrade")) as shop:
+    with set_up_by(VERSION_1_2, tmp_path_factory.mktemp("upgrade")) as shop:
         yield shop
 
 
-@pytest.mark.parametrize("release", ["a6b444c3", "6ec018a6"])
-def test_a_release_upgrades_itself_although_its_audit_has_a_finding(release, tmp_path):
+@pytest.mark.parametrize("release", [LAST_RELEASE, VERSION_1_3])
+def test_a_release_upgrades_itself_although_its_audit_has_a_finding_and_rolls_back(release, tmp_path):
     with set_up_by(release, tmp_path) as shop:
         shop.damage_a_stock()
-        commit = shop.publish_this_version()
+        before, commit = shop.call("/health")["build"], shop.publish_this_version()
+        sold_before = len(shop.sold)
         with shop.selling():
             assert "older than this upgrade" in shop.type("make upgrade")
         shop.require_all_sales_on(commit)
+        assert shop.is_upgrade_finished()
+
+        shop.type("systemctl stop")
+        shop.follow("Roll back")
+        shop.type("systemctl start")
+        sold_until_pause = UNITS - shop.call(f"/stocks/{shop.product_id}")["quantity"]
+        assert sold_before <= sold_until_pause < len(shop.sold)
+        del shop.sold[sold_until_pause:]  # as the manual says, the later sales are lost
+        shop.require_all_sales_on(before)
 
 
 def test_the_manuals_steps_upgrade_version_1_2_0(shop):
     commit = shop.publish_this_version()
     shop.follow("By hand")
     shop.require_all_sales_on(commit)
+    assert shop.is_upgrade_finished()
 
 
 def test_a_commit_that_damages_the_data_is_refused_and_the_shop_sells_on(shop):

@@ -18,7 +18,6 @@ from tests.support.hosting.cluster_commands import ROOT
 from tests.support.hosting.locked_jars import fetch_jars_of
 
 CACHE = Path("/var/cache/store-manager-test-host")
-RELEASE = "6ec018a6"
 PACKAGES = ("systemd", "systemd-sysv", "dbus", "sudo", "ca-certificates", "git", "make", "python3-venv")
 """A server's minimum, and those of the manual's packages that the store itself needs."""
 

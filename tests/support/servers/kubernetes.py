@@ -176,9 +176,9 @@ def container(operator, workload, *arguments, code=ROOT):
         assert list(Path(working).iterdir()) == []
 
 
-def run_container(operator, workload, *arguments):
+def run_container(operator, workload, *arguments, code=ROOT):
     """Run a container to its end, and return its log."""
-    with container(operator, workload, *arguments) as process:
+    with container(operator, workload, *arguments, code=code) as process:
         log, _ = process.communicate()
     assert process.returncode == 0, log
     return log
