@@ -20,8 +20,6 @@ if TYPE_CHECKING:
 OLDEST = 1
 """The timestamp of the write, in microseconds."""
 
-_LISTS = ("barcodes", "option_names")
-
 _DRAFT = prepare(Product.objects.timestamp(param()).insert())
 _HEAD = prepare(Stock.objects.timestamp(param()).insert())
 _MOVEMENT = prepare(StockMovement.objects.timestamp(param()).insert())
@@ -36,15 +34,13 @@ def are_possible() -> bool:
 def write(draft: Product, stock: tuple[Stock, StockChange] | None) -> Product:
     """Write a draft, and its balance with the count that made it; return the draft as a read would.
 
-    Cassandra gives the items of a list new keys in each copy, so two copies would double them. The draft has its lists
-    only in `details_json`, and the write that activates it copies them to their columns.
+    Cassandra gives the items of a list new keys in each copy, so two copies double them. Readers drop the repetitions,
+    and the write that activates the draft replaces its lists. A copy of version 1.5.0 has other JSON texts. The
+    constant of this one wins, because it sorts after them.
 
     Consistency: the write level. Idempotent. Partition: (product_id) in both tables, so a replica has all or nothing.
     """
-    left_out = dict.fromkeys(name for name in _LISTS if getattr(draft, name))
-    if left_out:
-        draft = draft.replace(copied_json=None)
-    parts = [_DRAFT.part(draft.replace(**left_out), timestamp=OLDEST)]
+    parts = [_DRAFT.part(draft, timestamp=OLDEST)]
     if stock is not None:
         head, count = stock
         parts += [_HEAD.part(head, timestamp=OLDEST), _MOVEMENT.part(count.movement, timestamp=OLDEST)]

@@ -9,7 +9,9 @@ from cassandra import ConsistencyLevel
 from store_manager.dao import chunks
 from store_manager.dao.versioned import MAX_KEYS, VersionedRows
 from store_manager.database.queries import param, prepare
-from store_manager.models.products import FIXED, Product
+from store_manager.models.claims import ResourceState
+from store_manager.models.product_details import NO_DETAILS
+from store_manager.models.products import FIXED, Product, list_option_names
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -30,7 +32,7 @@ insert, find, find_many = ROWS.insert, ROWS.find, ROWS.find_many
 
 _PRICES = (
     *("product_id", "state", "category", "price", "prices", "price_per", "currency", "cost", "purchase_cost"),
-    *("updated_at", "details_json", "copied_json"),
+    "updated_at",
 )
 _FIND_PRICES = prepare(Product.objects.filter(product_id__in=param("ids")).only(_PRICES))
 _UNCHANGED = Product.objects.filter(product_id=param()).iff(version=param())
@@ -42,8 +44,21 @@ def change(product: Product, values: dict[str, Any]) -> bool:
 
     Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
-    values, outdated_columns = product.add_json_copy(values)
-    return ROWS.change(product, values, stale=outdated_columns)
+    if "options" in values:
+        values = values | {"option_names": list_option_names(values["options"])}
+    if product.state == ResourceState.DRAFT:
+        values = _settle_draft(product) | values
+    return ROWS.change(product, values)
+
+
+def _settle_draft(draft: Product) -> dict[str, Any]:
+    """Return the columns in which the copies of an import's draft may disagree (`store_manager.dao.drafts`)."""
+    return {
+        "barcodes": draft.barcodes,
+        "option_names": list_option_names(draft.options),
+        "details_json": NO_DETAILS,
+        "copied_json": NO_DETAILS,
+    }
 
 
 def find_at(product_id: UUID, level: str) -> Product | None:

@@ -77,16 +77,14 @@ class VersionedRows(Generic[RowT]):
         """
         return self._write(self.insert_query, row, {}, others)
 
-    def change(self, row: RowT, values: Mapping[str, Any], *, stale: Iterable[str] = ()) -> bool:
+    def change(self, row: RowT, values: Mapping[str, Any]) -> bool:
         """Change a row if it still has the version that was read; return whether it had.
 
-        It writes only the columns in `values`, and no null over a null: each null would be a tombstone. It always
-        writes the `stale` columns, whose stored values may differ from those of `row`.
+        It writes only the columns in `values`, and no null over a null: each null would be a tombstone.
 
         Consistency: LWT on `version`. Safe to send again. Partition: (key).
         """
         written = {name: value for name, value in values.items() if value is not None or getattr(row, name) is not None}
-        written |= {name: values.get(name, getattr(row, name)) for name in stale}
         return self.apply(self.change_query, row, dict.fromkeys(self._changeable, UNSET_VALUE) | written) is not None
 
     def apply(

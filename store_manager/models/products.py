@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any, Self
 
 from cassandra.cqlengine import columns
 
-from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
+from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel, UniqueModel
+from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import (
     RARELY_SET,
     detail_columns,
@@ -20,9 +21,10 @@ from store_manager.models.exposure import (
 )
 from store_manager.models.frozen_columns import FrozenList
 from store_manager.models.listings import Listing, ListingDirectory
-from store_manager.models.product_details import WithJsonCopy
+from store_manager.models.product_details import NO_DETAILS, ProductDetails
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
     from datetime import datetime
     from decimal import Decimal
 
@@ -45,7 +47,7 @@ class UnitCost(Cost):
     """A cost with up to four decimal places, as suppliers quote it."""
 
 
-class Product(WithJsonCopy):
+class Product(UniqueModel):
     """A product. Serves: read by id. Owned by LWT on `version`.
 
     Write it with `create`, `change` and `retire` of `services.catalogue.products`. The Model refuses cqlengine's
@@ -214,9 +216,13 @@ class Product(WithJsonCopy):
     """The write that made this version: after a lost response, it tells whose write was applied."""
     request_digest = hidden(columns.Text())
     """Of the request that created it. It tells a repeat from another request with the same idempotency key."""
-    details_json = hidden(columns.Text())
-    copied_json = hidden(columns.Text())
-    """These two are only for servers of version 1.0.0 (`WithJsonCopy`)."""
+    details_json = hidden(columns.Text(default=NO_DETAILS))
+    copied_json = hidden(columns.Text(default=NO_DETAILS))
+    """A new product has a constant in both. While they differ, version 1.5.0 reads the details from `details_json`."""
+
+    def __init__(self, **values: Any) -> None:
+        super().__init__(**values)
+        self.option_names = list_option_names(self.options)
 
     @classmethod
     def from_row(cls, row: dict[str, Any]) -> Self:
@@ -226,6 +232,10 @@ class Product(WithJsonCopy):
         for name in ("sale_from", "sale_until"):
             if moment := values.get(name):
                 values[name] = _round_to_milliseconds(moment)
+        if values.get("state") == ResourceState.DRAFT and values.get("copied_json", NO_DETAILS) is None:
+            values |= _read_lists_of_old_draft(values["details_json"])
+        if barcodes := values.get("barcodes"):
+            values["barcodes"] = list(dict.fromkeys(barcodes))  # two copies of a draft double its lists (ADR 006)
         options = values.get("options")
         if options and values.get("option_names"):
             in_given_order = {name: options[name] for name in values["option_names"] if name in options}
@@ -263,6 +273,17 @@ FIXED = fixed_columns(Product)
 
 _read_details = itemgetter(*DETAIL_DEFAULTS)
 _PLAIN = _read_details(DETAIL_DEFAULTS)
+
+
+def list_option_names(options: Mapping[str, str] | None) -> list[str] | None:
+    """Return the `option_names` that are stored with these options."""
+    return list(options) if options else None
+
+
+def _read_lists_of_old_draft(details_json: str | None) -> dict[str, Any]:
+    """Return the lists of a draft that an import of version 1.5.0 or older has left. Only its JSON has them."""
+    details = ProductDetails.decode(details_json or NO_DETAILS)
+    return {"barcodes": details.barcodes or None, "option_names": list_option_names(details.options)}
 
 
 def _round_to_milliseconds(moment: datetime) -> datetime:
@@ -309,8 +330,8 @@ class LowStock(StoreModel):
 class CategoryListing(Listing):
     """The products of one category, newest first. Serves: `GET /products?category=`.
 
-    Scope: the normalized form of the category, and the category as it is written, which is where servers of the
-    previous release look.
+    Scope: the normalized form of the category. Versions up to 1.5.0 also wrote a row under the category as it was
+    typed, which nothing reads.
 
     Partition size: 1/8 of a day's new products in the category, one row each.
     """

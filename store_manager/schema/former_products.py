@@ -1,21 +1,80 @@
-"""Converts what older releases have stored for a product."""
+"""Converts what older releases have stored for a product. Only migrations and the converter use it."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from functools import partial
+from itertools import groupby
+from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import product_details as product_detail_rows
+from cassandra.query import UNSET_VALUE
+
+from store_manager.dao import conditional
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
+from store_manager.database.queries import param, params, prepare
+from store_manager.errors import Contended
+from store_manager.models.product_details import NO_DETAILS, ProductDetails
+from store_manager.models.products import Product, list_option_names
+from store_manager.services.catalogue import products
+from store_manager.services.indexes import indexed_resources
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from uuid import UUID
+
+_COPIED = (*vars(ProductDetails()), "option_names", "copied_json")
+_UNCHANGED = Product.objects.filter(product_id=param()).iff(version=param())
+_COPY = prepare(_UNCHANGED.update(**params(*_COPIED)), at_start=False)
 
 
 def copy_details(product_id: UUID) -> None:
-    """Write the details of a product from their JSON text to their columns, if the text is newer. Idempotent."""
-    if product := product_rows.find(product_id):
-        product_detail_rows.copy_details(product)
+    """Write the details of a product from their JSON text to their columns, if the text is newer. Idempotent.
+
+    The version stays, and is the condition of the write. So a copy that is applied late undoes no change.
+    """
+    for _ in conditional.attempts():
+        product = product_rows.find(product_id)
+        if product is None or not _has_newer_json(product) or _try_to_copy(product):
+            return
+    raise Contended(f"Other requests keep changing the product {product_id}.")
+
+
+def _has_newer_json(product: Product) -> bool:
+    """Version 1.0.0 writes only `details_json`. Versions 1.1.0 to 1.5.0 repeat it in `copied_json` with the columns."""
+    if product.details_json == NO_DETAILS:  # those versions store null for a plain product
+        return False
+    return bool(product.copied_json != (product.details_json or NO_DETAILS))
+
+
+def _try_to_copy(product: Product) -> bool:
+    values = _decode(product.details_json or NO_DETAILS)
+    # A null over a null would be a tombstone.
+    values |= {name: UNSET_VALUE for name in values if values[name] is None and getattr(product, name) is None}
+    return conditional.apply(partial(_COPY.run, product, **values, if_version=product.version), lambda: False)
+
+
+def _decode(text: str) -> dict[str, Any]:
+    """Return the columns that a JSON text stands for."""
+    values = vars(ProductDetails.decode(text))
+    values |= {name: values[name] or None for name in ("options", "barcodes", "requested_claims")}
+    return values | {"option_names": list_option_names(values["options"]), "copied_json": text}
+
+
+def complete_indexes(found: Iterable[Product]) -> None:
+    """Write the index rows that these products lack because version 1.3.0 or older has written them. Idempotent."""
+    rows: list[index_rows.IndexRow] = []
+    for product in filter(products.INDEXED.can_check, found):
+        has_new_terms = product.options or product.supplier_sku
+        for table in (None,) if has_new_terms else (product_lookup_rows.TABLE, product_lookup_rows.CATEGORY_NAMES):
+            rows += products.INDEXED.rows_of(product, table)
+    for _, own in groupby(index_rows.find_missing(rows), key=lambda row: row.key):
+        indexed_resources.restore(list(own))
 
 
 def delete_typed_forms() -> None:
-    """Delete the claims and category rows of the text as it was typed. Idempotent, and safe while the store sells."""
+    """Leave the claims and the category rows of a text as it was typed, because deleting them gains too little.
+
+    They are two among a product's dozens of rows, and do no harm. Every old backup brings them back, so the services
+    and the audit must accept them anyway.
+    """

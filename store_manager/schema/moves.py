@@ -16,17 +16,15 @@ from cassandra.metadata import protect_names
 
 from store_manager.dao import conditional
 from store_manager.dao import metadata as metadata_rows
-from store_manager.dao import product_details as product_detail_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import words as word_rows
 from store_manager.dao.indexes import IndexTable, microseconds_of
 from store_manager.models.claims import ResourceState
-from store_manager.schema import fills, own_tables
+from store_manager.schema import fills, former_products, own_tables
 from store_manager.schema.backfills import Backfill, Change, Create, Put, change, create, execute, put
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, shape_of_table
-from store_manager.services.catalogue.products import complete_indexes
 from store_manager.services.money import account_listing
 from store_manager.services.text.normalization import normalize_category, normalize_code, normalize_email
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
@@ -89,23 +87,18 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
 
 
 def copy_product_details(row: Mapping[str, Any]) -> None:
-    """Write the details of a row of `products` from their JSON text to their columns.
-
-    A product that changes meanwhile is left to `audit --finish-upgrade`; until then, servers read its text.
-    """
-
-    def copy() -> None:
-        if product := product_rows.find(row["product_id"]):
-            product_detail_rows.copy_details(product)
-
-    conditional.retry_until_response(copy, TRANSIENT_ERRORS)
+    """Write the details of a row of `products` from their JSON text to their columns."""
+    conditional.retry_until_response(partial(former_products.copy_details, row["product_id"]), TRANSIENT_ERRORS)
 
 
 def index_product(row: Mapping[str, Any]) -> None:
     """Write those index rows of a row of `products` that version 1.3.0 does not know."""
-    conditional.retry_until_response(
-        lambda: complete_indexes(product_rows.find_many([row["product_id"]]).values()), TRANSIENT_ERRORS
-    )
+
+    def complete_indexes() -> None:
+        former_products.complete_indexes(product_rows.find_many([row["product_id"]]).values())
+
+    copy_product_details(row)  # version 1.0.0 may have changed the options since the first copy
+    conditional.retry_until_response(complete_indexes, TRANSIENT_ERRORS)
 
 
 def list_account(row: Mapping[str, Any]) -> None:

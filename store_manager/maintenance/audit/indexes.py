@@ -14,6 +14,7 @@ from store_manager.dao import write_times as write_time_rows
 from store_manager.dao.indexes import IndexRow, IndexTable
 from store_manager.maintenance.audit.checksums import Checksums
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
+from store_manager.services.catalogue import products
 from store_manager.services.indexes import indexed_resources, order_listings
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
@@ -132,7 +133,7 @@ class DeadRowCheck(Check[Any, IndexRow]):
         for indexed in self._of_table:
             for key, one in indexed.find_many({row.key for row in rows if row.key and row.key not in expected}).items():
                 expected[key] = tuple(map(hash, indexed.rows_of(one, self._table))) if indexed.can_check(one) else ()
-        return [row for row in rows if hash(row) not in expected.get(row.key, ())]
+        return [row for row in rows if hash(row) not in expected.get(row.key, ()) and not _is_typed_category(row)]
 
     def inspect(self, key: IndexRow) -> list[Finding]:
         """Return a finding if a row does not belong in the index."""
@@ -155,6 +156,15 @@ class DeadRowCheck(Check[Any, IndexRow]):
                 repair=partial(index_rows.remove_old, row, written_before=written_before),
             )
         ]
+
+
+def _is_typed_category(row: IndexRow) -> bool:
+    """Tell whether a row lists a product under a category as it was typed. Versions up to 1.5.0 wrote such rows.
+
+    No reader looks there, so the row does no harm, whatever has become of the product.
+    """
+    scope = row.values[0]
+    return row.table is listing_rows.CATEGORIES and scope != products.scope_of_category(scope)
 
 
 class BucketCheck(Check[Any, listing_rows.Partition]):

@@ -34,7 +34,7 @@ def find_page(*, limit: int, cursor: str | None) -> Page[Product]:
 def _find_members(names: list[CategoryName]) -> list[Product]:
     """Return a product of each category that has one. Usually the last one that joined is still there."""
     joined = packs.drop_unsellable(lookups.find_many(products.PRODUCTS, [name.key for name in names]).values())
-    members = {products.category_scopes(one.category)[0]: [one] for one in joined if one.category}
+    members = {products.scope_of_category(one.category): [one] for one in joined if one.category}
     members.update(parallel.read_each(_find_newest, [name.category for name in names if name.category not in members]))
     return [product for name in names for product in members[name.category]]
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import partial
-from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
@@ -33,7 +32,6 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import former_skus, low_stock, ordered_products, packs, rules, sample_products
 from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
-from store_manager.services.indexes import indexed_resources
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
@@ -55,9 +53,7 @@ if TYPE_CHECKING:
 _BARCODE = UniqueColumn(
     "barcode", BARCODE, normalization.normalize_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
 )
-_SKU = UniqueColumn("sku", SKU, normalization.normalize_code, "SKU", SkuTaken)
-_SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
-"""How version 0.1.0 compares SKUs: with this claim, too, its servers may sell beside those of this one."""
+_SKU = UniqueColumn("sku", SKU, normalization.normalize_code, "SKU", SkuTaken, has_typed_claims=True)
 
 
 def _name_variant(product: Product) -> list[str]:
@@ -84,15 +80,17 @@ def _lookups_of(product: Product) -> list[index_rows.IndexRow]:
     return []
 
 
+def _category_scopes_of(product: Product) -> list[str]:
+    return [] if product.category is None else [scope_of_category(product.category)]
+
+
 def _category_names_of(product: Product) -> list[index_rows.IndexRow]:
-    return [
-        product_lookup_rows.row_of_category(name, product.product_id) for name in category_scopes(product.category)[:1]
-    ]
+    return [product_lookup_rows.row_of_category(name, product.product_id) for name in _category_scopes_of(product)]
 
 
 INDEXED = declare_indexed(Product, product_rows)
 INDEXED.listing(listing_rows.PRODUCTS, lambda _: [listing_rows.ALL])
-INDEXED.listing(listing_rows.CATEGORIES, lambda product: category_scopes(product.category))
+INDEXED.listing(listing_rows.CATEGORIES, _category_scopes_of)
 INDEXED.index(product_lookup_rows.TABLE, _lookups_of, of_unlisted=True)
 INDEXED.index(product_lookup_rows.TABLE, former_skus.rows_of, columns=("former_skus",))
 INDEXED.index(product_lookup_rows.CATEGORY_NAMES, _category_names_of, is_exact=False)
@@ -117,7 +115,7 @@ class _Products(UniqueResource[Product]):
 
     noun, path, model, rows = "product", "/products", Product, product_rows
     indexed, event_kind = INDEXED, PRODUCT
-    unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
+    unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU), _BARCODE
     label = "sku"
     ended = ResourceState.RETIRED
     also_listed = ("photo_id",)
@@ -196,27 +194,9 @@ def _intend_first_values(product_id: UUID) -> None:
             follow_ups.note(intent)
 
 
-def category_scopes(category: str | None) -> list[str]:
-    """Return where the products of a category are listed: first under its normalized form, which is where readers look.
-
-    They are also listed under the text itself, where servers of version 0.1.0 look.
-    """
-    return (
-        []
-        if category is None
-        else list(dict.fromkeys([normalization.normalize_category(category) or category, category]))
-    )
-
-
-def complete_indexes(found: Iterable[Product]) -> None:
-    """Write the index rows that these products lack because a server of 1.3.0 or older has written them. Idempotent."""
-    rows: list[index_rows.IndexRow] = []
-    for product in filter(INDEXED.can_check, found):
-        has_new_terms = product.options or product.supplier_sku
-        for table in (None,) if has_new_terms else (product_lookup_rows.TABLE, product_lookup_rows.CATEGORY_NAMES):
-            rows += INDEXED.rows_of(product, table)
-    for _, own in groupby(index_rows.find_missing(rows), key=lambda row: row.key):
-        indexed_resources.restore(list(own))
+def scope_of_category(category: str) -> str:
+    """Return where the products of a category are listed: under its normalized form, unless that is empty."""
+    return normalization.normalize_category(category) or category
 
 
 def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = None) -> Product:
@@ -272,19 +252,22 @@ def find_page(
         ids = packs.list_of([pack_of]) if pack_of else ids
         found = _find_several(skus or (), ids or ()) if sku is None and barcode is None else _find_by_code(sku, barcode)
         return Page(packs.drop_unsellable(found), None)
-    scopes = category_scopes(category)
+    category_scope = None if category is None else scope_of_category(category)
 
     def keep(product: Product) -> bool:
         if family and normalization.normalize_code(family) != normalization.normalize_code(product.family or ""):
             return False
-        return is_on_sale(product) and (not scopes or scopes[0] in category_scopes(product.category))
+        return is_on_sale(product) and (category_scope is None or category_scope in _category_scopes_of(product))
 
     search = family if search is None else search
     if search is not None:
         page = SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
         return Page(packs.drop_unsellable(page.items), page.next)
-    table, scope = (listing_rows.CATEGORIES, scopes[0]) if scopes else (listing_rows.PRODUCTS, listing_rows.ALL)
-    return read_page(partial(listing_rows.walk, table, scope), read_for_lists, cursor=cursor, limit=limit, keep=keep)
+    if category_scope is None:
+        walk = partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL)
+    else:
+        walk = partial(listing_rows.walk, listing_rows.CATEGORIES, category_scope)
+    return read_page(walk, read_for_lists, cursor=cursor, limit=limit, keep=keep)
 
 
 def read_for_lists(product_ids: list[UUID]) -> dict[UUID, Product]:
@@ -337,8 +320,8 @@ def _claims_of_scan(text: str) -> list[ClaimKey]:
 
 
 def _claims_of_sku(sku: str) -> list[ClaimKey]:
-    # As written first: the products that version 0.1.0 told apart by letter case or spaces are all found.
-    exact = [_SKU_AS_WRITTEN.key_of(text) for text in (sku, normalization.trim(sku))]
+    # As typed first: the products that version 0.1.0 told apart by letter case or spaces are all found.
+    exact = [ClaimKey(SKU, text) for text in (sku, normalization.trim(sku))]
     # Our tables have an apostrophe before a SKU such as 0012, and people copy it.
     copied = [_SKU.key_of(text[1:]) for text in (normalization.trim(sku),) if text.startswith("'")]
     return [*exact, _SKU.key_of(sku), *copied]
@@ -359,7 +342,7 @@ def prepare_change(product: Product, changes: dict[str, Any]) -> PreparedChange[
     """Prepare complete changes of a product on sale. Return None if a claim is involved. Raises as `change`."""
     after = product.replace(**changes)
     is_claiming = PRODUCTS.requested_by(product) or PRODUCTS.pending_claim_of(product)
-    if is_claiming or PRODUCTS.claims_of(after) != PRODUCTS.claims_of(product):
+    if is_claiming or PRODUCTS.possible_claims_of(after) != PRODUCTS.possible_claims_of(product):
         return None
     shop.require_known(changes)
     rules.check(after, product)

@@ -46,7 +46,7 @@ def normalize_code(text: str) -> str:
     # Twice: the first step takes some of these characters apart, and makes others.
     plain = normalize("NFKC", text.translate(_ON_KEYBOARDS)).translate(_ON_KEYBOARDS)
     visible = " ".join(_drop_invisible(plain).split())
-    # In capitals, because most SKUs are written so: claims of version 0.1.0, made of the text itself, stay right.
+    # In capitals, because most SKUs are written so: version 0.1.0 stored their claims as they were typed.
     return normalize("NFKC", visible.upper())
 
 

@@ -35,6 +35,12 @@ class UniqueColumn:
     pending: str = ""
     read: Callable[[Any], list[str]] | None = None
     """Returns the texts of a row, where they are not just the one in the column."""
+    has_typed_claims: bool = False
+    """Whether a stored row may also have the claim of its text as it was typed. Versions up to 1.5.0 wrote it.
+
+    Version 0.1.0 allowed twins such as `abc` and `ABC`. Only one has the normalized claim, so the typed one finds the
+    other.
+    """
 
     def texts_in(self, row: UniqueModel) -> dict[ClaimKey, str]:
         """Return the values of a row by their claims, in the order in which every row claims them."""

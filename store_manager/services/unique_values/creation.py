@@ -65,7 +65,7 @@ def _resume_first_call(resource: UniqueResource[RowT], row: RowT, values: dict[s
 
 def _find_taken(resource: UniqueResource[RowT], wanted: RowT) -> Conflict | None:
     """Return the error for the first of these values that another row has, or None."""
-    for key in resource.claims_of(wanted):
+    for key in resource.possible_claims_of(wanted):
         holder_id = locks.find_holder(resource, key)
         if holder_id is not None:
             return resource.taken_error(wanted, key, holder_id)

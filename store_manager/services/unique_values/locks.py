@@ -47,7 +47,7 @@ def _resolve_holder(resource: UniqueResource[RowT], key: ClaimKey, holder_id: UU
                 return False
         elif holder.state == ResourceState.DRAFT:
             return _complete_draft(resource, holder, key)
-        elif key in resource.claims_of(holder) or finish_change(resource, holder):
+        elif key in resource.possible_claims_of(holder) or finish_change(resource, holder):
             return True
 
 
@@ -78,9 +78,19 @@ def has_claims(resource: UniqueResource[RowT], draft: RowT) -> bool:
 
 def claim_or_refuse(resource: UniqueResource[RowT], draft: RowT) -> None:
     """Claim the values of a stored draft. If another row has one, refuse the draft and raise that `error`."""
-    taken = _claim_all(resource, draft)
+    taken = _find_typed_claim_taken(resource, draft) or _claim_all(resource, draft)
     if taken is not None and refuse(resource, draft):
         raise taken
+
+
+def _find_typed_claim_taken(resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:
+    """Return the error for a text that another row has by its typed claim. An old twin may have no other claim."""
+    for key in resource.typed_claims_of(draft).keys() - resource.claims_of(draft).keys():
+        found = claim_rows.find(*key)
+        is_foreign = found is not None and found.holder_id != resource.id_of(draft)
+        if is_foreign and (holder_id := find_holder(resource, key)):
+            return resource.taken_error(draft, key, holder_id)
+    return None
 
 
 def _claim_all(resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:

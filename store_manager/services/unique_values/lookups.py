@@ -53,7 +53,7 @@ def find_by(resource: UniqueResource[RowT], *keys: ClaimKey) -> list[RowT]:
     found = claim_rows.find_many(keys[0].kind, [key.value for key in keys])
     holder_ids = dict.fromkeys(found[key.value].holder_id for key in keys if key.value in found)
     holders = [find(resource, holder_id) for holder_id in holder_ids]
-    return [row for row in holders if row is not None and not resource.claims_of(row).keys().isdisjoint(keys)]
+    return [row for row in holders if row is not None and not resource.possible_claims_of(row).keys().isdisjoint(keys)]
 
 
 def find_each(resource: UniqueResource[RowT], wanted: list[list[ClaimKey]]) -> list[RowT | None]:
@@ -67,7 +67,7 @@ def find_each(resource: UniqueResource[RowT], wanted: list[list[ClaimKey]]) -> l
     def find_first(keys: list[ClaimKey]) -> RowT | None:
         for key in keys:
             holder = holders.get(holder_ids[key]) if key in holder_ids else None
-            if holder is not None and key in resource.claims_of(holder):
+            if holder is not None and key in resource.possible_claims_of(holder):
                 return holder
         return None
 
@@ -87,7 +87,7 @@ def _find_holder_ids(keys: Iterable[ClaimKey]) -> dict[ClaimKey, UUID]:
 
 def find_taken(resource: UniqueResource[RowT], wanted: list[RowT]) -> list[Conflict | None]:
     """Return for each of these rows the error for its first value that another active row has, or None."""
-    numbered_keys = [(number, key) for number, row in enumerate(wanted) for key in resource.claims_of(row)]
+    numbered_keys = [(number, key) for number, row in enumerate(wanted) for key in resource.possible_claims_of(row)]
     holders = find_each(resource, [[key] for _, key in numbered_keys])
     errors: list[Conflict | None] = [None] * len(wanted)
     for (number, key), holder in zip(numbered_keys, holders, strict=True):

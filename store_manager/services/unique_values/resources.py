@@ -27,6 +27,7 @@ from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.requests import outcomes
 from store_manager.services.unique_values import listed_changes
+from store_manager.services.unique_values.columns import ClaimKey
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -35,7 +36,7 @@ if TYPE_CHECKING:
     from store_manager.database.queries import BatchPart
     from store_manager.models.changes import Change
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
-    from store_manager.services.unique_values.columns import ClaimKey, UniqueColumn
+    from store_manager.services.unique_values.columns import UniqueColumn
 
 RowT = TypeVar("RowT", bound=UniqueModel)
 
@@ -80,7 +81,7 @@ class UniqueResource(ABC, Generic[RowT]):
     rows: Rows[RowT]
     indexed: IndexedResource[RowT]
     unique: tuple[UniqueColumn, ...]
-    """In the order in which a draft claims them. Servers of version 0.1.0 know only the last one."""
+    """In the order in which a draft claims them."""
     changeable: UniqueColumn
     """The unique column that callers can change."""
     label: ClassVar[str] = ""
@@ -199,6 +200,15 @@ class UniqueResource(ABC, Generic[RowT]):
         first = sorted(key for key in keys if key.kind != self.unique[-1].kind)
         return {key: keys[key] for key in first} | keys
 
+    def typed_claims_of(self, row: RowT) -> dict[ClaimKey, UniqueColumn]:
+        """Return the claims of a row's texts as they were typed (`UniqueColumn.has_typed_claims`)."""
+        typed = (column for column in self.unique if column.has_typed_claims)
+        return {ClaimKey(column.kind, text): column for column in typed for text in column.texts_in(row).values()}
+
+    def possible_claims_of(self, row: RowT) -> dict[ClaimKey, UniqueColumn]:
+        """Return the claims that a row must have, and then those that it may have."""
+        return self.claims_of(row) | self.typed_claims_of(row)
+
     def requested_by(self, _row: RowT, /) -> list[ClaimKey]:
         """Return what an unfinished change of a row is claiming (`several_claims`)."""
         return []
@@ -212,7 +222,7 @@ class UniqueResource(ABC, Generic[RowT]):
         """Tell whether a draft or an active row has a value, in its column or as its pending value."""
         if row.state not in (ResourceState.DRAFT, ResourceState.ACTIVE):
             return False
-        return key in self.claims_of(row) or key == self.pending_claim_of(row)
+        return key in self.possible_claims_of(row) or key == self.pending_claim_of(row)
 
     def wants(self, row: RowT, key: ClaimKey) -> bool:
         """Tell whether a row has a value, or wants it and may still get it."""
@@ -220,8 +230,8 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def taken_error(self, row: RowT, key: ClaimKey, holder_id: UUID) -> Conflict:
         """Return the error for a value of this row that belongs to another one."""
-        column = self.claims_of(row)[key]
-        return self.text_taken_error(column, column.texts_in(row)[key], holder_id)
+        column = self.possible_claims_of(row)[key]
+        return self.text_taken_error(column, column.texts_in(row).get(key, key.value), holder_id)
 
     def text_taken_error(self, column: UniqueColumn, text: str, holder_id: UUID) -> Conflict:
         """Return the error for a text that another row has in this column."""

@@ -118,7 +118,7 @@ def end(resource: UniqueResource[RowT], resource_id: UUID, version: int | None) 
     for _ in conditional.attempts():
         row = lookups.get(resource, resource_id)
         check_version(row.version, version)
-        held = locks.find_held(resource, row, [*resource.claims_of(row), resource.pending_claim_of(row)])
+        held = locks.find_held(resource, row, [*resource.possible_claims_of(row), resource.pending_claim_of(row)])
         resource.locate(row)
         if resource.update(row, dict.fromkeys(resource.erased) | {"state": resource.ended}):
             locks.release_all(held)

@@ -22,9 +22,12 @@ if TYPE_CHECKING:
 def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
     """Change a row; return False if it was changed meanwhile. Raises the `error` of a value that another row has."""
     row_id, after = resource.id_of(row), row.replace(**changes)
-    had, needed = ({} if one.state == resource.ended else resource.claims_of(one) for one in (row, after))
-    new = [key for key in needed if key not in had]
-    for key in new:
+    had, needed = ({} if one.state == resource.ended else resource.possible_claims_of(one) for one in (row, after))
+    added = [key for key in needed if key not in had]
+    # A text that is only spelled anew is claimed again, because an old twin may lack its normalized claim.
+    respelled = _list_respelled(resource, row, after)
+    new = [key for key in resource.claims_of(after) if key in added or key in respelled]
+    for key in added:
         if (holder_id := locks.find_holder(resource, key)) and holder_id != row_id:
             raise resource.taken_error(after, key, holder_id)
     if new:
@@ -45,6 +48,12 @@ def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -
     else:
         _release_unwanted(resource, row, new)
     return is_changed
+
+
+def _list_respelled(resource: UniqueResource[RowT], before: RowT, after: RowT) -> list[ClaimKey]:
+    """Return the normalized claims of the texts whose typed claim changes."""
+    former = resource.typed_claims_of(before)
+    return [column.key_of(key.value) for key, column in resource.typed_claims_of(after).items() if key not in former]
 
 
 def _release_unwanted(resource: UniqueResource[RowT], row: RowT, keys: list[ClaimKey]) -> None:

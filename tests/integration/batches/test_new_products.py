@@ -142,7 +142,7 @@ def test_all_copies_of_the_first_write_are_equal_and_double_no_list(sent, monkey
     draft_rows.run_batch(first)
     product = products.get(product_id)
     assert {name: getattr(product, name) for name in details} == details
-    assert (list(product.options), product.has_outdated_columns) == (["Size", "Colour"], False)
+    assert list(product.options) == ["Size", "Colour"]
     assert balances.get(product_id).value == Decimal("29.40")
     require_whole(product_id)
 

@@ -34,6 +34,7 @@ from tests.support.crashes import CrashError, crash, crash_in
 from tests.support.database.statements import counted
 from tests.support.races import follow_once
 from tests.support.shop import shops
+from tests.support.shop.typed_skus import claim_as_typed, new_product_of_first_release
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
@@ -82,7 +83,7 @@ def test_a_crash_after_the_claim_is_finished_by_whoever_meets_it() -> None:
         sku = shops.new_key()
         with crash_in(index_rows, "add"):
             shops.new_product(sku=sku)
-        claim = claim_rows.find(SKU, sku)
+        claim = claim_rows.find(SKU, sku.upper())
         assert claim is not None
         if meet == "claim":
             with pytest.raises(SkuTaken):
@@ -277,11 +278,36 @@ def test_a_product_whose_barcode_is_free_but_not_its_sku_gives_the_barcode_back(
     assert claim_rows.find(BARCODE, normalization.normalize_barcode(barcode)) is None
 
 
-def test_a_product_of_the_previous_release_is_found_by_its_sku_and_keeps_it() -> None:
-    """Its server claimed the text alone, and so do servers that still run beside those of this release."""
+def test_a_new_product_claims_only_the_normalized_form_of_its_sku() -> None:
+    product = shops.new_product(sku=f"mouse {shops.new_key()}")
+    assert list(claim_rows.find_many(SKU, [product.sku, product.sku.upper()])) == [product.sku.upper()]
+
+
+def test_a_claim_as_typed_is_released_with_its_sku() -> None:
+    renamed, respelled, retired = made = [shops.new_product(sku=f"mouse {shops.new_key()}") for _ in range(3)]
+    for product in made:
+        claim_as_typed(product)
+    products.change(renamed.product_id, {"sku": shops.new_key()}, None)
+    products.change(respelled.product_id, {"sku": respelled.sku.upper()}, None)
+    products.retire(retired.product_id, None)
+    assert claim_rows.find_many(SKU, [product.sku for product in made]) == {}
+    assert [one.product_id for one in find_by_sku(respelled.sku)] == [respelled.product_id]
+
+
+def test_twins_never_get_the_very_same_sku_and_stay_findable_when_they_are_spelled_anew() -> None:
+    first = new_product_of_first_release(f"mouse {shops.new_key()}")
+    second = shops.new_product(sku=first.sku.upper())
+    for product, other in ((first, second), (second, first)):
+        with pytest.raises(SkuTaken):
+            products.change(product.product_id, {"sku": other.sku}, None)
+    products.retire(second.product_id, None)
+    products.change(first.product_id, {"sku": first.sku.title()}, None)
+    assert [one.product_id for one in find_by_sku(second.sku)] == [first.product_id]
+
+
+def test_a_product_with_only_the_claim_as_typed_is_found_by_its_sku_and_keeps_it() -> None:
     sku = f"mouse {shops.new_key()}"
-    old = shops.new_product(sku=sku)
-    claims.release(claim_rows.find(SKU, sku.upper()))
+    old = new_product_of_first_release(sku)
     assert [one.product_id for one in find_by_sku(f"{sku}\n")] == [old.product_id]
     with pytest.raises(SkuTaken):
         shops.new_product(sku=sku)
@@ -289,8 +315,7 @@ def test_a_product_of_the_previous_release_is_found_by_its_sku_and_keeps_it() ->
 
 def test_products_that_an_older_release_told_apart_by_letter_case_are_both_found_changed_and_retired() -> None:
     sku = f"Mouse {shops.new_key()}"
-    first = shops.new_product(sku=sku)
-    claims.release(claim_rows.find(SKU, sku.upper()))
+    first = new_product_of_first_release(sku)
     second = shops.new_product(sku=sku.upper())
     assert {one.product_id for one in find_by_sku(sku)} == {first.product_id, second.product_id}
     for product in (first, second):

@@ -1,8 +1,5 @@
 """A product stays the same through a new SKU and a retirement, and is found by what people have in hand."""
 
-import runpy
-from pathlib import Path
-from unittest.mock import Mock
 from uuid import UUID
 
 import pytest
@@ -11,18 +8,14 @@ from store_manager import clocks
 from store_manager.dao import indexes as index_rows
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.errors import SkuTaken
-from store_manager.schema.moves import Migrating
-from store_manager.schema.runner import SyncOptions
 from store_manager.services.catalogue import products
 from store_manager.services.unique_values import claims
-from store_manager.services.upkeep import finishing_upgrades
+from tests.support.database.schemas import migrate
 from tests.support.shop import shops
 from tests.support.shop.catalogues import available, batch, code, create, found, ids, item, retired, url
 from tests.support.shop.sale_items import CARD, pick
 
 pytestmark = pytest.mark.usefixtures("database")
-
-MIGRATION = Path(__file__).parents[3] / "migrations" / "0014_find_products_by_more_values.py"
 
 
 def categories(api, prefix):
@@ -98,11 +91,6 @@ def test_a_restored_product_has_only_the_former_skus_that_nobody_has_used_since(
     assert [scanned(api, first), scanned(api, second)] == ids(skis, sled)
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_a_former_sku_is_kept_only_once_the_upgrade_is_finished(api):
-    assert api.call("PATCH", url(create(api)), sku=code())["former_skus"] is None
-
-
 def test_a_patch_corrects_the_letter_case_of_a_sku_and_an_import_never_does(api):
     sled = create(api)
     assert api.call("PATCH", url(sled), sku=sled["sku"].lower())["sku"] == sled["sku"].lower()
@@ -117,13 +105,12 @@ def test_an_offline_sale_finds_its_product_although_another_has_taken_the_sku(ap
     assert (sale["flags"], available(api, sled), available(api, other)) == ([], 8 - 3, 8)
 
 
-@pytest.mark.parametrize("overtaken_after", [1, 2])
-def test_two_products_that_race_for_a_sku_leave_one_owner(api, monkeypatch, overtaken_after):
+def test_two_products_that_race_for_a_sku_leave_one_owner(api, monkeypatch):
     slow, quick, sku, acquire, acquired = create(api), create(api), f"Mixed-{code()}", claims.acquire, []
 
     def overtake(*args):
         acquired.append(holder_id := acquire(*args))
-        if len(acquired) == overtaken_after:
+        if len(acquired) == 1:
             products.change(UUID(quick["product_id"]), {"sku": sku}, None)
         return holder_id
 
@@ -139,15 +126,6 @@ def test_of_parallel_requests_for_a_sku_one_wins(api):
     statuses = shops.at_once(2, lambda number: client().patch(url(rivals[number]), json={"sku": sku}).status_code)
     assert sorted(statuses) == [200, 409]
     assert [api.get(url(one))["sku"] for one in rivals].count(sku) == 1
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
-def test_a_new_sku_and_a_restoration_by_import_wait_for_the_upgrade(api):
-    sled = create(api)
-    assert api.call("PATCH", url(sled), 409, sku=code())["code"] == "UPGRADE_UNFINISHED"
-    assert api.call("PATCH", url(sled), sku=sled["sku"], name="Luge")["name"] == "Luge"
-    assert batch(api, sled, sku=sled["sku"].lower())["lines"][0]["outcome"] == "changed"
-    assert batch(api, retired(api))["lines"][0]["problem"]["code"] == "UPGRADE_UNFINISHED"
 
 
 def test_a_pack_shows_the_whole_packs_of_its_base(api):
@@ -217,17 +195,12 @@ def test_the_cursor_after_a_long_category_is_accepted(api):
     assert categories(api, "🍵" * 63) == ["a", "b", "c"]
 
 
-@pytest.mark.parametrize("by_migration", [True, False])
-def test_the_upgrade_indexes_what_older_servers_have_written(api, database, settings, by_migration):
+def test_the_migration_indexes_what_an_older_release_has_written(api, database, settings):
     word = code()
     coded, shelved, old = create(api, supplier_sku=f"X{word}"), create(api, category=word), retired(api)
     for product, table in ((coded, None), (shelved, product_lookup_rows.CATEGORY_NAMES), (old, None)):
         index_rows.remove(products.INDEXED.rows_of(products.PRODUCTS.read(UUID(product["product_id"])), table))
     assert found(api, f"search=X{word}") == categories(api, word) == []
-    if by_migration:
-        runner = Mock(database=database, settings=settings, options=SyncOptions())
-        runpy.run_path(str(MIGRATION))["migrate"](Migrating(MIGRATION.stem, runner, Mock(find_parts=lambda *_: {})))
-    else:
-        finishing_upgrades.finish()
+    migrate(database, settings, "0014")
     assert (found(api, f"search=X{word}"), categories(api, word)) == (ids(coded), [""])
     assert ids(*batch(api, old)["lines"]) == ids(old)

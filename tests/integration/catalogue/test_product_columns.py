@@ -1,4 +1,4 @@
-"""The details of a product are typed columns, also beside servers of version 1.0.0, which know only their JSON."""
+"""The details of a product are typed columns. Version 1.0.0 stored them as JSON, and 1.5.0 in both forms."""
 
 import json
 from datetime import datetime
@@ -7,13 +7,15 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.dao import product_details as product_detail_rows
+from store_manager import clocks
+from store_manager.dao import drafts as draft_rows
 from store_manager.dao import products as product_rows
 from store_manager.models import Product
+from store_manager.schema import former_products
 from store_manager.schema.moves import copy_product_details
 from store_manager.services.catalogue import products
-from store_manager.services.system import upgrades
-from store_manager.services.upkeep import finishing_upgrades
+from store_manager.services.unique_values import locks
+from tests.support.races import follow_once
 from tests.support.shop import shops
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -31,8 +33,8 @@ def cql(database, settings):
 
 
 @pytest.fixture
-def old_server_stores(cql):
-    """Change a product as version 1.0.0 does."""
+def store_json(cql):
+    """Change a product as version 1.0.0 did."""
 
     def store(product, **details):
         text, version = json.dumps(details) if details else None, product_rows.find(product.product_id).version + 1
@@ -80,47 +82,68 @@ def test_a_migration_that_changes_a_column_changes_the_product(cql):
     assert products.get(product.product_id).cost == 2
 
 
-def test_old_and_new_servers_keep_each_others_changes(old_server_stores):
-    product = shops.new_product(cost=Decimal("1.00"), supplier="Acme")
-    old_server_stores(product, cost="2.00", tracked=False)
-    found = products.get(product.product_id)
-    assert (found.cost, found.supplier, found.tracked) == (2, None, False)
-
-    assert products.change(product.product_id, {"name": "Mug"}, found.version).cost == 2
-    products.change(product.product_id, {"open_price": True}, None)
-
-    assert stored(product, "cost", "supplier", "tracked", "open_price") == [2, None, False, True]
-    assert json.loads(*stored(product, "details_json")) == {"cost": "2.00", "tracked": False, "open_price": True}
-    old_server_stores(product)
-    assert not products.get(product.product_id).has_details
+def test_the_previous_release_never_finds_the_json_newer_than_the_columns(cql):
+    new, older = (shops.new_product(cost=Decimal(1)) for _ in range(2))
+    cql("UPDATE {} SET details_json = %s, copied_json = %s", older, *['{"cost":"1"}'] * 2)
+    for product in (new, older):
+        products.change(product.product_id, {"cost": Decimal(2)}, None)
+        former_products.copy_details(product.product_id)
+    assert stored(new, "cost", "details_json", "copied_json") == [2, "{}", "{}"]
+    assert stored(older, "cost", "details_json", "copied_json") == [2, '{"cost":"1"}', '{"cost":"1"}']
 
 
-def test_a_copy_of_what_was_read_before_a_change_is_not_applied(old_server_stores):
-    product = shops.new_product()
-    old_server_stores(product, cost="2.00")
-    read = product_rows.find(product.product_id)
+def test_a_copy_replaces_all_details_and_is_made_only_once(store_json):
+    product = shops.new_product(cost=Decimal(1), supplier="Acme")
+    store_json(product, cost="2.00", tracked=False)
+    former_products.copy_details(product.product_id)
+    assert stored(product, "cost", "supplier", "tracked") == [2, None, False]
     products.change(product.product_id, {"cost": Decimal(3)}, None)
-    assert not product_detail_rows.copy_details(read)
+    former_products.copy_details(product.product_id)
     assert stored(product, "cost") == [3]
 
 
-def test_a_product_that_changes_while_the_upgrade_is_finished_is_still_copied(old_server_stores):
-    product = shops.new_product(cost=Decimal(1), supplier="Acme")
-    old_server_stores(product, cost="2.00")
-    scanned = product_rows.find(product.product_id)
-    products.change(product.product_id, {"name": "Mug"}, None)
-    product_detail_rows.copy_details(scanned)
-    assert stored(product, "cost", "supplier") == [2, None]
+def test_a_copy_of_what_was_read_before_a_change_is_not_applied(store_json, monkeypatch):
+    product = shops.new_product()
+    store_json(product, cost="2.00")
+    follow_once(monkeypatch, product_rows, "find", lambda *_: store_json(product, cost="3.00"))
+    former_products.copy_details(product.product_id)
+    assert stored(product, "cost") == [3]
 
 
-@pytest.mark.parametrize("is_old", [False, True])
-def test_a_finished_change_of_a_plain_product_requests_no_claim(cql, is_old):
+def test_a_plain_product_of_version_1_0_0_gets_the_defaults(cql):
+    product = shops.new_product()
+    cql("DELETE details_json, copied_json, price_per, tracked, open_price FROM {}", product)
+    former_products.copy_details(product.product_id)
+    assert stored(product, "copied_json", "price_per", "tracked", "open_price") == ["{}", 1, True, False]
+
+
+def test_a_finished_change_of_a_plain_product_requests_no_claim():
     product = shops.new_product()
     products.retire(product.product_id, None)
-    if is_old:
-        cql("DELETE copied_json, price_per, tracked, open_price FROM {}", product)
     assert products.restore(product.product_id).requested_claims is None
-    assert stored(product, "details_json", "copied_json", "requested_claims", "tracked") == [None, "{}", None, True]
+
+
+@pytest.mark.parametrize("writers", [["old"], ["old", "converter"], ["old", "new"], ["new", "old"], ["new", "new"]])
+def test_the_draft_of_an_import_keeps_its_lists_whichever_releases_have_written_it(writers):
+    sku = uuid4().hex.upper()
+    details = {"family": sku, "options": {"Size": "M", "Colour": "Red"}, "barcodes": [f"B{sku}", f"A{sku}"]}
+    values = {"sku": sku, "name": "Shirt", "price": Decimal(9), "currency": "CAD", **details}
+    draft = products.PRODUCTS.build_draft(values, None, at=clocks.now(), by=None, change_id=uuid4())
+    old_draft = draft.replace(barcodes=None, option_names=None, details_json=json.dumps(details), copied_json=None)
+    for writer in writers:
+        if writer == "converter":
+            former_products.copy_details(draft.product_id)
+        else:
+            draft_rows.write(old_draft if writer == "old" else draft, None)
+    locks.claim_or_refuse(products.PRODUCTS, draft)
+    assert products.get(draft.product_id).barcodes == details["barcodes"]
+    assert stored(draft, "state", "option_names", "details_json", "copied_json") == [
+        "ACTIVE",
+        ["Size", "Colour"],
+        "{}",
+        "{}",
+    ]
+    assert stored(draft, "barcodes") == [details["barcodes"]]
 
 
 def test_the_end_of_a_sale_keeps_its_milliseconds_in_any_year():
@@ -129,24 +152,10 @@ def test_the_end_of_a_sale_keeps_its_milliseconds_in_any_year():
     assert products.get(product.product_id).sale_until == never
 
 
-def test_the_migration_copies_a_product_and_keeps_its_version(cql, old_server_stores):
+def test_the_migration_copies_a_product_and_keeps_its_version(cql, store_json):
     product = shops.new_product()
     cql("DELETE copied_json, price_per, tracked, open_price FROM {}", product)
-    old_server_stores(product, unit="g", price_per=100, barcodes=["A1"])
+    store_json(product, unit="g", price_per=100, barcodes=["A1"])
     [version] = stored(product, "version")
     copy_product_details({"product_id": product.product_id})
     assert stored(product, "unit", "price_per", "tracked", "barcodes", "version") == ["g", 100, True, ["A1"], version]
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_finishing_the_upgrade_copies_every_product_before_it_opens_the_gate(old_server_stores, monkeypatch):
-    product = shops.new_product(cost=Decimal(1), supplier="Acme")
-    old_server_stores(product, cost="2.00")
-    with monkeypatch.context() as dying:
-        dying.setattr(product_detail_rows, "copy_details", lambda _: 1 / 0)
-        with pytest.raises(ZeroDivisionError):
-            finishing_upgrades.finish()
-    assert not upgrades.read()
-    finishing_upgrades.finish()
-    assert stored(product, "cost", "supplier") == [2, None]
-    assert upgrades.read()

@@ -53,14 +53,6 @@ def test_a_label_with_a_price_sells_its_weight_for_that_price(api):
     assert api.call("GET", f"/stocks/{item['product_id']}")["quantity"] == 667
 
 
-@pytest.mark.usefixtures("during_upgrade")
-@pytest.mark.parametrize("change", [{"scale_label_layout": "VERIFIER_AND_FOUR_DIGITS"}, {"scale_label_value": "PRICE"}])
-def test_the_settings_wait_for_the_end_of_an_upgrade_because_an_old_server_would_drop_them(api, change):
-    assert api.call("PATCH", "/shop", status=409, **change)["code"] == "UPGRADE_UNFINISHED"
-    assert api.call("PATCH", "/shop", **USUAL).items() >= USUAL.items()
-    assert api.call("GET", "/products/scan?code=2700042003332")["quantity"] == 333
-
-
 @pytest.mark.parametrize(("price", "charged"), [("5.00", "5.00"), ("9.00", "8.00")])
 def test_a_sale_price_above_the_price_is_not_charged(api, price, charged):
     sku = f"LOWERED-{price}"

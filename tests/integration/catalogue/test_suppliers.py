@@ -71,16 +71,6 @@ def test_a_repeated_request_finds_its_supplier_and_of_two_at_once_one_wins(clien
     assert sum(isinstance(result, SupplierExists) for result in results) == 2
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_suppliers_wait_for_the_end_of_an_upgrade(client, word):
-    assert client.post("/suppliers", json={"name": word}).json["code"] == "UPGRADE_UNFINISHED"
-    url = f"/products/{shops.new_product().product_id}"
-    assert client.patch(url, json={"pack_size": 6}).json["code"] == "UPGRADE_UNFINISHED"
-    lines = [{"sku": word, "name": "Screw", "price": 1, "purchase_cost": 1}]
-    assert client.post("/batches/products", json={"lines": lines}).json["code"] == "UPGRADE_UNFINISHED"
-    assert client.patch(url, json={"supplier": word, "pack_size": None}).status_code == 200
-
-
 @pytest.mark.usefixtures("chain")
 def test_a_product_says_how_it_is_bought(client, word):
     levels = {"reorder_points": {"main": 10, " North": 0}, "reorder_targets": {"main": 40, "north": 5}}

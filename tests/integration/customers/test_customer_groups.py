@@ -6,7 +6,6 @@ import pytest
 
 from store_manager.services.customers import users
 from tests.support.races import follow_once
-from tests.support.shop.tills import TillClient
 from tests.support.shop.web_shops import KeyClient, closed_store
 
 
@@ -49,16 +48,3 @@ def test_a_repeated_group_does_not_come_back_after_a_manager_has_removed_it(app,
     follow_once(monkeypatch, users, "get", lambda _: users.change(UUID(user_id), {"customer_group": None}, None))
     changed = clerk.call("PATCH", f"/users/{user_id}", city="Laval", customer_group="Trade")
     assert (changed["city"], changed["customer_group"]) == ("Laval", None)
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_a_group_waits_for_the_upgrade(app):
-    api, trade = TillClient(app, None), {"name": f"Ada {uuid4().hex}", "customer_group": "Trade"}
-    url = f"/users/{api.post('/users', trade | {'customer_group': None})['user_id']}"
-    for method, path, body in (
-        ("POST", "/users", trade),
-        ("PATCH", url, trade),
-        ("POST", "/batches/customers", {"lines": [trade]}),
-    ):
-        assert api.request(method, path, body, status=409).json["code"] == "UPGRADE_UNFINISHED"
-    assert api.get(url)["customer_group"] is None

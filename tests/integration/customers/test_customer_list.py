@@ -1,9 +1,7 @@
 """The list of customers: groups, debts, last visits and spending, and the listing of accounts behind it."""
 
-import runpy
 from datetime import timedelta
 from decimal import Decimal
-from pathlib import Path
 from unittest.mock import Mock
 from uuid import UUID, uuid4
 
@@ -18,18 +16,14 @@ from store_manager.http.contexts import EXTENSION
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.indexes import DeadRowCheck, MissingRowCheck
 from store_manager.models.gift_cards import CustomerAccount
-from store_manager.schema.moves import Migrating
-from store_manager.schema.runner import SyncOptions
 from store_manager.services.customers import users
 from store_manager.services.money import account_listing
 from store_manager.services.reports import customer_ranking
-from store_manager.services.system import upgrades
-from store_manager.services.upkeep import finishing_upgrades
+from tests.support.database.schemas import migrate
 from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
 from tests.support.shop.tills import TillClient, configured_shop, pick
 
-MIGRATION = Path(__file__).parents[3] / "migrations" / "0016_list_the_accounts.py"
 ON_ACCOUNT = {"method": "STORE_ACCOUNT"}
 
 
@@ -185,7 +179,7 @@ def test_a_role_sees_only_the_figures_that_it_may_read_elsewhere(office, monkeyp
 
 
 def unlist(user_id):
-    """Make an account one that a server of 1.4.0 has opened."""
+    """Make an account one that version 1.4.0 has opened."""
     card_id = CustomerAccount.id_for(UUID(user_id))
     index_rows.remove([card_rows.listing_row_of(card_id)])
     return card_id
@@ -195,20 +189,12 @@ def check_accounts():
     return MissingRowCheck(GracePeriod(timedelta(0)), account_listing.INDEXED)
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-@pytest.mark.parametrize("by_migration", [True, False])
-def test_an_account_of_an_older_server_is_found_before_and_after_the_upgrade(office, database, settings, by_migration):
+def test_the_migration_lists_an_account_of_an_older_release(office, database, settings):
     card_id = unlist(office.add("Old", owes=2))
     office.add("New", owes=1)
+    migrate(database, settings, "0016")
     assert office.debtors() == office.names("sort=highest_debt&limit=100") == ["Old", "New"]
     assert check_accounts().inspect(card_id) == []
-    if by_migration:
-        runner = Mock(database=database, settings=settings, options=SyncOptions())
-        runpy.run_path(str(MIGRATION))["migrate"](Migrating(MIGRATION.stem, runner, Mock(find_parts=lambda *_: {})))
-        upgrades.finish()
-    else:
-        finishing_upgrades.finish()
-    assert office.debtors() == office.names("sort=highest_debt&limit=100") == ["Old", "New"]
 
 
 def test_the_audit_lists_an_account_again_and_removes_a_row_without_one(office):

@@ -15,6 +15,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.services.customers import personal_data, users
+from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts
 from store_manager.services.recovery import recovery
 from tests.support.database.words import find_tables_with
@@ -139,10 +140,10 @@ def test_recovery_deletes_a_mail_that_the_erasure_has_overtaken(customer, databa
     "step", [(accounts, "close"), (index_rows, "remove"), (claim_rows, "release")], ids=lambda one: one[1]
 )
 @pytest.mark.parametrize("finisher", ["recovery", "request", "repair"])
-def test_an_interrupted_erasure_leaves_no_hidden_row(api, customer, database, request, step, finisher):
-    """The fault sweep sees neither hidden rows nor a store with older servers, which has no intent to recover."""
+def test_an_interrupted_erasure_leaves_no_hidden_row(api, customer, database, monkeypatch, step, finisher):
+    """The fault sweep sees neither hidden rows nor an erasure that version 1.2.0 began, which has no intent."""
     if finisher != "recovery":
-        request.getfixturevalue("during_upgrade_to_1_3")
+        monkeypatch.setattr(Intent, "write", lambda _: None)
     with patch.object(*step, side_effect=DatabaseUnavailable("The database is down.")):
         assert api.send("DELETE", customer.url).json["code"] == "OUTCOME_UNKNOWN"
     {"recovery": recover, "request": customer.erase, "repair": repair}[finisher]()

@@ -55,13 +55,6 @@ def test_a_note_has_1_to_500_characters(api, url):
         assert api.call("PUT", url, note=wrong, status=400)["errors"][0]["param"] == "note"
 
 
-@pytest.mark.usefixtures("during_upgrade_to_1_5")
-def test_a_note_waits_for_the_upgrade(api, url):
-    assert api.call("PUT", url, note="No nuts", status=409)["code"] == "UPGRADE_UNFINISHED"
-    api.request("DELETE", url)
-    assert (api.get(url), etag_of(api, url)) == ({"note": None}, '"0"')
-
-
 def test_neither_a_viewer_nor_a_web_shop_gets_at_a_note(app):
     with closed_store(app) as owner:
         web_shop = KeyClient(app, "Web", "webshop")

@@ -215,12 +215,6 @@ def test_a_cursor_expires_by_age_and_by_a_restore(api, travel):
         metadata_rows.record(restores.RESTORED, "")
 
 
-@pytest.mark.usefixtures("during_upgrade")
-def test_the_feed_and_webhooks_wait_for_the_upgrade(api):
-    assert api.call("GET", "/events", status=409)["code"] == "UPGRADE_UNFINISHED"
-    assert api.call("POST", "/webhooks", status=409, url="http://127.0.0.1/")["code"] == "UPGRADE_UNFINISHED"
-
-
 def test_a_sale_of_packs_has_an_event_for_the_stock_of_their_base_product(api, news):
     base_id = new_item()["product_id"]
     pack = api.call("POST", "/products", sku=uuid4().hex, name="Two", price="3.00", pack_of=base_id, pack_units=2)

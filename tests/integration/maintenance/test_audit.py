@@ -8,10 +8,10 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from unittest.mock import Mock
 from uuid import UUID, uuid4
@@ -21,7 +21,6 @@ from click.testing import CliRunner
 
 from store_manager import clocks
 from store_manager.cli import main
-from store_manager.cli.shell import shell
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import indexes as index_rows
 from store_manager.dao import listings as listing_rows
@@ -32,7 +31,6 @@ from store_manager.dao import words as word_rows
 from store_manager.database import connections
 from store_manager.errors import (
     CountBelowReserved,
-    DatabaseUnavailable,
     EmailTaken,
     NotFound,
     OutcomeUnknown,
@@ -40,7 +38,6 @@ from store_manager.errors import (
     SkuTaken,
     StockShort,
 )
-from store_manager.hosting.run import deployments, startup
 from store_manager.maintenance.audit import checksums
 from store_manager.maintenance.audit import reservations as reservation_audits
 from store_manager.maintenance.audit import runs as audit
@@ -58,7 +55,7 @@ from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
-from store_manager.services.indexes import legacy_search, order_listings
+from store_manager.services.indexes import order_listings
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, placing, queries, settling
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
@@ -70,7 +67,6 @@ from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, ledger_archive, reservations
-from store_manager.services.system import backup_records, upgrades
 from store_manager.services.unique_values import claims
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
@@ -81,7 +77,7 @@ from tests.support.load import concurrent_buyers
 from tests.support.shop import shops
 from tests.support.shop.ledgers import balance
 from tests.support.shop.tills import TillClient, configured_shop
-from tests.support.upgrades import unfinished_upgrade
+from tests.support.shop.typed_skus import claim_as_typed, new_product_of_first_release
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -918,8 +914,8 @@ def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_sto
     name, new_name = shops.new_key(), shops.new_key()
     user, deleted = shops.new_user(name=name), shops.new_user(name=name)
     with monkeypatch.context() as older:  # which compared texts as they are written, and kept whom it refused
-        older.setattr(products.PRODUCTS, "unique", products.PRODUCTS.unique[-1:])
-        older.setattr(products, "category_scopes", lambda category: [category])
+        older.setattr(products.PRODUCTS, "unique", (replace(products.PRODUCTS.unique[-1], normalize=str),))
+        older.setattr(products, "scope_of_category", str)
         older.setattr(users.USERS, "erased", ())
         made = [shops.new_product(name=name, sku=shops.new_key(), category="Vélo d'été") for _ in range(10)]
         with pytest.raises(EmailTaken):
@@ -941,86 +937,28 @@ def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_sto
     assert find() == []
 
 
-def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
-    database: Database, plants: Plants, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """`former_words.json` has the rows that a release before 1.0.0 wrote for a product and a user."""
-    recorded = json.loads((Path(__file__).parents[2] / "support" / "former_words.json").read_text(encoding="utf-8"))
-
-    def on_old_server(call, **values):
-        with monkeypatch.context() as old:
-            old.setattr(word_rows, "rows_of", lambda *_: [])
-            old.setattr("store_manager.services.text.normalization._KEPT_IN_DOMAINS", {})
-            return call(**values)
-
-    def former(kind):
-        return sorted(row["beginning"] for row in plants.run("SELECT * FROM @words") if row["kind"] == kind)
-
-    user = on_old_server(shops.new_user, **recorded["user"]["values"])
-    rows = word_rows.former_rows_of("user", user.user_id, user.created_at, recorded["user"]["beginnings"])
-    index_rows.add(rows, as_of=user.updated_at)
+def test_a_customer_of_the_first_release_is_found_after_the_migration(database, plants, monkeypatch):
+    with monkeypatch.context() as older:
+        older.setattr(word_rows, "rows_of", lambda *_: [])
+        older.setattr("store_manager.services.text.normalization._KEPT_IN_DOMAINS", {})
+        user = shops.new_user(name="Zoé Tremblay", email="z@straße.de")
     migrate(database, plants.settings, "0006")
-    for by in ({"search": "20123456"}, {"email": "z@straße.de"}):
+    for by in ({"search": "tremb"}, {"email": "z@straße.de"}):
         assert [one.user_id for one in users.find_page(**by, cursor=None, limit=9).items] == [user.user_id]
     assert shops.new_user(email="z@strasse.de").user_id != user.user_id
 
-    on_old_server(shops.new_product, name="Latecomer")
-    assert products.find_page(search="late", cursor=None, limit=9).items == []
-    legacy_search.catch_up()
-    assert len(products.find_page(search="late", cursor=None, limit=9).items) == 1
 
-    shops.new_product(**recorded["product"]["values"])
-    erasures.erase(user.user_id, None)
-    assert (former("product"), former("user")) == (recorded["product"]["beginnings"], [])
-
-    assert run_here(plants, "--finish-upgrade")[0] == 0
-    assert former("product") == []
-    assert legacy_search.read_state() is None
-
-
-def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_own_nodes(database, plants, monkeypatch):
-    migrate(database, plants.settings, "0006")
-    script = "from tests.support.shop import shops; shops.new_product(name='Lamp')"
-    monkeypatch.setattr("store_manager.logs.configure", Mock())
-    monkeypatch.setattr("store_manager.database.connections.connect", Mock())
-    monkeypatch.setattr(startup, "sync", Mock(return_value=Mock(was_empty=False, left=())))
-    # Emptying `words` also hides the next minutes' writes, so only one test of this keyspace can use the table.
-    monkeypatch.setattr(word_rows, "former_rows_of", written := Mock(return_value=[]))
-    monkeypatch.setattr(word_rows, "clear_former", Mock())
-    assert CliRunner().invoke(shell, input=script).exit_code == 0
-    assert "lamp" in written.call_args.args[-1]
-
-    for hosts, is_open in (("127.0.0.9", True), ("", False)):
-        monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
-        with unfinished_upgrade():
-            startup.sync_schema(deployments.choose(3), plants.settings)
-        assert bool(legacy_search.read_state()) == is_open
-    assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
-
-
-def test_the_audit_mentions_an_unfinished_upgrade_until_it_finishes_it(plants, monkeypatch):
-    monkeypatch.setattr(legacy_search, "finish", Mock())  # it would hide what another test writes to `words`
-    with unfinished_upgrade():
-        assert "The upgrade is not finished" in run_here(plants)[1]
-        assert json.loads(run_here(plants, "--json")[1])["unfinished_upgrades"][:2] == ["1.1.0", "1.2.0"]
-        assert "not finished" not in run_here(plants, "--finish-upgrade")[1]
-        assert upgrades.read()
-
-
-@pytest.mark.parametrize("lacking", ["list", "words"])
-def test_the_upgrade_stays_unfinished_while_a_list_cannot_be_repaired(plants, monkeypatch, lacking):
-    monkeypatch.setattr(legacy_search, "finish", Mock())
-    product = shops.new_product()
-    if lacking == "list":
-        index_rows.remove([listing_rows.PRODUCTS.row(listing_rows.ALL, product.product_id, product.created_at)])
-    else:
-        plants.run("TRUNCATE @search_terms")
-    with unfinished_upgrade():
-        with monkeypatch.context() as outage:
-            outage.setattr(backup_records, "announce_repair", Mock(side_effect=DatabaseUnavailable("No answer")))
-            status, printed = run_here(plants, "--finish-upgrade")[:2]
-        assert (status, "The upgrade is not finished" in printed, upgrades.read()) == (1, True, False)
-        assert (run_here(plants, "--finish-upgrade")[0], upgrades.read()) == (0, True)
+@pytest.mark.usefixtures("plants")
+def test_the_claim_and_the_category_row_of_a_text_as_it_was_typed_are_no_fault() -> None:
+    kept, moved, retired = (shops.new_product(sku=f"Mouse {shops.new_key()}", category="Toys") for _ in range(3))
+    for product in (kept, moved, retired):
+        claim_as_typed(product)
+        index_rows.add([listing_rows.CATEGORIES.row("Toys", product.product_id, product.created_at)])
+    products.change(moved.product_id, {"sku": shops.new_key(), "category": "Games"}, None)
+    products.retire(retired.product_id, None)
+    listed = products.find_page(category="Toys", cursor=None, limit=9).items
+    assert [one.product_id for one in listed] == [kept.product_id]
+    assert find(Code.CLAIM_DEAD, Code.CLAIM_MISSING, Code.LISTING_DEAD, Code.LISTING_MISSING) == []
 
 
 def change_and_create(made: list[Product], name: str, new_name: str) -> list[Product]:
@@ -1049,9 +987,9 @@ def test_a_claim_that_names_somebody_else_is_taken_over_unless_that_one_stands_b
     is_beyond_repair(f"products {rival.product_id}", code=Code.CLAIM_FOREIGN)
 
 
-def test_skus_that_an_older_release_told_apart_are_reported_and_left_to_people(plants: Plants) -> None:
-    older = shops.new_product(sku=f"Mouse {shops.new_key()}")
-    plants.run("DELETE FROM @claims WHERE kind = 'sku' AND value = %s", older.sku.upper())
+@pytest.mark.usefixtures("plants")
+def test_skus_that_an_older_release_told_apart_are_reported_and_left_to_people() -> None:
+    older = new_product_of_first_release(f"Mouse {shops.new_key()}")
     newer = shops.new_product(sku=older.sku.upper())
     is_beyond_repair(older.product_id, code=Code.SKU_ALIKE)
     products.retire(newer.product_id, None)

@@ -1,4 +1,4 @@
-"""Each location has its own sums of sales, by the months of its time zone, also beside a server of version 1.1.0."""
+"""Each location has its own sums of sales, by the months of its time zone."""
 
 # ruff: noqa: DTZ001 - the store's times are naive UTC
 
@@ -14,7 +14,7 @@ from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.audit.sales import SalesSumCheck
 from store_manager.models.locations import ALL, MAIN
-from store_manager.models.sales import LARGE, LargeSalesSum, LocationSum, SalesSum
+from store_manager.models.sales import LocationSum, SalesSum
 from store_manager.services.indexes import periods, sales_sums, sales_totals
 from store_manager.services.indexes.sales_totals import Dimension, Sold
 from store_manager.services.reports import sales
@@ -90,24 +90,20 @@ def test_a_late_change_reaches_each_sum_and_the_background_sums_it_again(shops, 
     assert orders.call_count == 1
 
 
-@pytest.mark.parametrize("is_large", [False, True])
-def test_the_sums_of_the_last_release_are_taken_over_until_it_notes_a_change(shops, monkeypatch, is_large):
+def test_a_sum_of_version_1_1_0_is_made_again_from_the_orders(shops):
     shops.sell_at((3, 9, 12), 1, NORTH)
     day = periods.containing(datetime(shops.year, 3, 9))[1]
-    # These differ from the orders, so that the report shows its source.
-    former = {shops.key: Sold(1, 20, 1, ["A", "B"]), f"{NORTH}/{shops.key}": Sold(1, 30, 1, ["A", "B"])}
-    [tally], row = sales_totals.encode(former), {"length": "day", "start": day.start, "part": 0, "summed_at": day.end}
-    SalesSum.create(**row, span=day.span, dimension="product", parts=0, tally=LARGE if is_large else tally)
-    if is_large:
-        LargeSalesSum.create(**row, dimension="product 2", part_group=0, parts=1, tally=tally)
-    orders = watch(monkeypatch, "find_orders")
-    assert [shops.units(code) for code in (NORTH, MAIN, SOUTH, ALL)] == [30, 20, 0, 50]
-    assert not orders.called
-    assert list(sales_sums.find_wrong_of_day([NORTH], day.start.date())) == [((NORTH, Dimension.PRODUCT), day)]
-    for period in periods.containing(day.start + timedelta(hours=12)):
-        note = {"length": str(period.length), "span": period.span, "start": period.start, "part": 0}
-        SalesSum.create(**note, dimension="time", changed_at=datetime(shops.year + 1, 1, 9, 0, 4, 30))
-    assert [shops.units(code) for code in (NORTH, MAIN, SOUTH, ALL)] == [1, 0, 0, 1]
+    [tally] = sales_totals.encode({f"{NORTH}/{shops.key}": Sold(1, 30, 1, ["A", "B"])})
+    place = {"length": "day", "span": day.span, "dimension": "product", "start": day.start, "part": 0}
+    SalesSum.create(**place, parts=0, tally=tally, summed_at=day.end)
+    assert [shops.units(code) for code in (NORTH, MAIN, ALL)] == [1, 0, 1]
+
+
+def test_a_late_change_is_noted_once_where_the_previous_release_looks(shops):
+    day = periods.containing(datetime(shops.year, 3, 9))[1]
+    sales_sums.note_change(day.start)
+    notes = SalesSum.objects.filter(length="day", span=day.span)
+    assert [(note.dimension, note.start) for note in notes] == [("time", day.start)]
 
 
 def test_the_audit_finds_each_kind_of_wrong_sum_with_one_reading_of_the_orders(shops, monkeypatch):

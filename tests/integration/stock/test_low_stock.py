@@ -18,13 +18,10 @@ from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations, stock_lists
-from store_manager.services.system import upgrades
-from store_manager.services.upkeep import finishing_upgrades
 from store_manager.utils import parallel
 from tests.support.database.statements import counted
 from tests.support.shop import shops
 from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import unfinished_upgrade
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -174,14 +171,14 @@ def test_a_branch_finds_its_low_stock_without_reading_the_other_products(
 
 
 @pytest.mark.usefixtures("chain")
-def test_what_an_older_server_let_run_low_at_a_branch_is_found_during_and_after_the_upgrade(
+def test_what_an_older_release_let_run_low_at_a_branch_is_found_once_the_lists_are_filled(
     app: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    api, key = Stockroom(app), str(shops.new_product(50).product_id)
-    with unfinished_upgrade(upgrades.TO_1_2):
-        with monkeypatch.context() as older:
-            older.setattr(low_stock, "add_before_fall", lambda *_: None)
-            api.adjust({"product_id": key}, 3, "north")
-        assert key in find_low_at_north(api)
-        finishing_upgrades.finish()
-        assert key in find_low_at_north(api)
+    api = Stockroom(app)
+    product_id = shops.new_product(50).product_id
+    with monkeypatch.context() as older:
+        older.setattr(low_stock, "add_before_fall", lambda *_: None)
+        api.adjust({"product_id": str(product_id)}, 3, "north")
+    assert str(product_id) not in find_low_at_north(api)
+    low_stock.fill_newer_lists([product_id])
+    assert str(product_id) in find_low_at_north(api)
