@@ -427,8 +427,7 @@ notes_of(
     "A tax exemption is not imported, because your role can’t grant it. A manager can import the file again. Rows "
     "(1): 2",
     "Only an owner can import balances. The customers come in without them. Rows (1): 2",
-    "Only a manager can import credit limits and days to pay, and only once the server’s upgrade is finished. Rows "
-    "(1): 2",
+    "Only a manager can import credit limits and days to pay. Rows (1): 2",
     store=FOR_A_CLERK,
 )
 notes_of(
@@ -461,8 +460,7 @@ notes_of(
 )
 notes_of(
     DEBTS + "¶Ann,ann@example.com,1,2026-03-02" * (MAX_OPEN_INVOICES + 1),
-    "The debt comes in as one sum without dates: an upgrade is unfinished, or it has more than 500 invoices. Rows "
-    "(1): 2",
+    "The debt comes in as one sum without dates, because it has more than 500 invoices. Rows (1): 2",
 )
 notes_of(
     "Gift card code,Balance,Status,Expires¶1234,20,odd,2099-01-01",
