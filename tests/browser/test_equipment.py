@@ -78,15 +78,6 @@ def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page
         pay(page, "Card")
         first, second = paper("Print the receipt"), paper("Print the receipt")
         assert ("Card 11.50" in first, "COPY" in first, "COPY" in second) == (True, False, True)
-        page.driver.execute_script(  # as a server of version 1.2.0 would, the next one refuses the mark
-            """const own = fetch;
-            window.fetch = (address, options) => {
-              if (!String(address).includes("copy=")) return own(address, options);
-              window.fetch = own;
-              return own(address.replace("copy=", "later="), options);
-            };"""
-        )
-        assert paper("Print the receipt") == first
         assert printer.pulses == 1
 
         scan(page, order["number"])

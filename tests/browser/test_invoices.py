@@ -143,6 +143,19 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         page.screenshot("invoice-page")
 
 
+def test_a_quote_waits_for_the_connection_and_can_then_be_saved(page, site):
+    tea = site.product(price="12.00")
+    open_counter(page)
+    site.line.is_cut = True
+    scan(page, tea["barcode"])
+    page.see("Offline", tea["name"])
+    choose_more(page, "Quote")
+    page.see("saved or printed without a connection", "Park")
+    page.reconnect()
+    page.click("Save the quote")
+    page.see("Scan it at any till to start the sale")
+
+
 def test_a_shop_sees_no_invoices_until_it_has_an_address(page, site):
     order = site.post(
         "/sales", {"items": [{"product_id": site.product()["product_id"], "quantity": 1}], "payments": [{}]}

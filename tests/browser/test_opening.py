@@ -7,7 +7,6 @@ import pytest
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
 from store_manager.services.shop import shop
-from store_manager.services.system import upgrades
 from store_manager.services.upkeep import currency_changes
 from tests.support.browser.touch import Finger
 from tests.support.database import keyspaces
@@ -18,7 +17,6 @@ from tests.support.shop.staff import PIN, reopen
 def link(page, site, settings, database, monkeypatch):
     """The second QR code of a new shop, and a tablet in Ireland."""
     keyspaces.clear(database)  # the fixture has fixed the currency
-    upgrades.read()
     currency_changes.prepare(settings)
     context = site.app.extensions[EXTENSION]
     set_up = replace(settings, store_address="shop.local", store_name="Chez Léa")

@@ -1,26 +1,15 @@
-"""The five papers as a browser prints them, also from a till of version 1.4.0."""
+"""The five papers as a browser prints them."""
 
-import subprocess
-import tarfile
 from base64 import b64decode
 from io import BytesIO
-from pathlib import Path
 
 import pytest
 from pypdf import PdfReader
-from werkzeug import Response
 
-from tests.support.browser.browsers import served
 from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import open_counter
 from tests.support.shop.invoices import BUYER, invoicing_shop
 
-ROOT = Path(__file__).parents[2]
-VERSION_1_4 = "6ec018a6"
-POLICY_OF_1_4 = (
-    "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; "
-    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; manifest-src 'self'; "
-    "frame-src 'self'"
-)
 SHEETS_IN = {"A4": (8.27, 11.69), "Letter": (8.5, 11)}
 
 SET_LINE_COUNT = """
@@ -84,38 +73,24 @@ def test_a_long_invoice_fits_either_sheet_and_its_totals_are_never_alone(page, s
     assert float(print_pages(page, "Letter", 2)[0].mediabox.width) / 72 == pytest.approx(8.27, abs=0.02)
 
 
-def as_till_of_1_4(app):
-    """Return the store as a till sees it whose worker has cached the scripts and the policy of version 1.4.0."""
-    command = ["git", "archive", f"{VERSION_1_4}:store_manager/web", "static/shared", "static/ui"]
-    with tarfile.open(fileobj=BytesIO(subprocess.check_output(command, cwd=ROOT))) as archive:
-        scripts = {f"/{one.name}": archive.extractfile(one).read() for one in archive if one.name.endswith(".js")}
-    cached = {path: Response(script, mimetype="text/javascript") for path, script in scripts.items()}
-    headers = {"Content-Security-Policy": POLICY_OF_1_4}
-    cached["/counter"] = Response('<!doctype html><html lang="en"><body>', headers=headers, mimetype="text/html")
-    return lambda environ, start_response: cached.get(environ["PATH_INFO"], app)(environ, start_response)
-
-
-@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs a clone, not an archive")
-def test_a_till_of_1_4_prints_every_paper(page, site, sale):
+def test_the_till_prints_every_paper(page, site, sale):
     site.post(f"/orders/{sale['order_id']}/returns", {"items": sale["items"]})
     credit_note = site.post(f"/orders/{sale['order_id']}/invoices", {"entry": 2})["number"]
     supplier_id = site.post("/suppliers", {"name": unique_word()})["supplier_id"]
     items = [sale["items"][0] | {"unit_cost": "12.00"}]
     purchase = site.post("/purchase-orders", {"supplier_id": supplier_id, "items": items})
+    quote = site.post("/quotes", {"items": sale["items"]})
     papers = [
         ("printInvoice", [sale["invoice"], "en"], "Invoice 20", "Total (CAD) $12.00"),
         ("printInvoice", [credit_note, "en"], "Credit note 20", "Total credited (CAD) $12.00"),
         ("printStatement", [sale["user_id"]], "Relevé de compte", "Solde dû (CAD) 0,00\xa0$"),
         ("printPurchaseOrder", [purchase["purchase_order_id"], "en"], "Purchase order", "freight (CAD) $12.00"),
-        ("printQuote", [{"items": sale["items"], "lang": "en"}], "Quote of", "Total (CAD) $12.00"),
+        ("printSavedQuote", [quote["quote_id"], "en"], f"Quote {quote['number']}", "Total (CAD) $12.00"),
     ]
-    with served(as_till_of_1_4(site.app)) as address:
-        page.driver.get(f"{address}/counter")
-        for function, values, title, total in papers:
-            printed_title, header_display, roll = page.driver.execute_async_script(PRINT_BY_TILL, function, values)
-            assert printed_title.startswith(title)
-            assert header_display == "flex", "the style sheet is missing"
-            assert any(line.endswith(total) for line in roll), roll
-    # The quote inherits the till's policy, so it is printed in the device's own typeface.
-    refusals = [entry["message"] for entry in page.driver.get_log("browser") if entry["source"] == "security"]
-    assert [message for message in refusals if ".woff2" not in message] == []
+    open_counter(page)
+    for function, values, title, total in papers:
+        printed_title, header_display, roll = page.driver.execute_async_script(PRINT_BY_TILL, function, values)
+        assert printed_title.startswith(title)
+        assert header_display == "flex", "the style sheet is missing"
+        assert any(line.endswith(total) for line in roll), roll
+    assert [entry["message"] for entry in page.driver.get_log("browser") if entry["source"] == "security"] == []

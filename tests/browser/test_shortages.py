@@ -1,6 +1,5 @@
 """The pages sell, order and write off more than is available, and the stock never offers what is not on the shelf."""
 
-import pytest
 from selenium.webdriver import Keys
 
 from tests.support.browser.till_driver import booked, choose_more, items, open_counter, open_line, pay, scan, total_is
@@ -77,18 +76,6 @@ def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_cou
     page.fill("Quantity counted", "4" + Keys.ENTER)
     page.see("4 available")
     page.see_no("1 short")
-
-
-@pytest.mark.usefixtures("during_upgrade_to_1_4")
-def test_during_the_upgrade_the_missing_units_are_found_only_at_the_payment(page, site):
-    tea = site.product(1)
-    open_counter(page)
-    scan(page, f"3*{tea['barcode']}")
-    sell_anyway(page)
-    assert figures(site, tea) == (1, 1, 0)
-    page.click("Card")
-    page.see(SOLD)
-    assert figures(site, tea) == (0, 0, 2)
 
 
 def test_a_reserved_unit_breaks_and_its_order_waits_until_it_is_handed_over_anyway(page, site):

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ALL_GOODS, dealOf, termsOf } from "../../store_manager/web/static/office/promotions/sorts.js";
 
-const NONE = { ...ALL_GOODS, parts: [], percent: null, amount: null, price: null, minimum: null, discounted: null };
+const NO_FIGURES = { percent: null, amount: null, price: null, minimum: null, discounted: null };
+const NONE = { ...ALL_GOODS, ...NO_FIGURES, parts: [], steps: [], customer_groups: [] };
 const part = (count, category) => ({ ...ALL_GOODS, categories: [category], count });
 const group = (terms) => ({ ...NONE, kind: "group", ...terms });
 const step = (from, percent, price = null) => ({ from, percent, price });

@@ -5,7 +5,6 @@ import { Connection } from "../../store_manager/web/static/till/offline/connecti
 import { adoptSales } from "../../store_manager/web/static/till/offline/former-page.js";
 import { Outbox } from "../../store_manager/web/static/till/offline/outbox.js";
 import { sendMails } from "../../store_manager/web/static/till/offline/receipt-mails.js";
-import { Refused } from "../../store_manager/web/static/ui/api.js";
 
 const BOOKED = { order: { order_id: "o", number: "AAAA-BBBB", total: "10.00" } };
 const SILENCE = {};
@@ -137,7 +136,7 @@ test("a request for e-mail follows its sale, and stays on disk until the server 
   assert.deepEqual([outbox.sales[0].id, outbox.sales[0].mail], ["10", undefined]);
 });
 
-test("a sale that a server of 1.0.0 does not understand waits unchanged, and holds up no other", async () => {
+test("a sale that an older server does not understand waits unchanged, and holds up no other", async () => {
   const table = memory();
   const errors = [{ param: "locked", message: "is unknown; known are items, payments" }];
   const outbox = tab(table, { refusal: { status: 400, code: "REQUEST_INVALID", problem: { errors } } }, BOOKED, BOOKED);
@@ -150,28 +149,14 @@ test("a sale that a server of 1.0.0 does not understand waits unchanged, and hol
   assert.deepEqual(await states(table), ["booked", "booked"]);
 });
 
-test("a sale keeps its line's note until a newer server than 1.3.0 books it", async () => {
+test("an offline order is repeated unchanged, and forgets its customer once it is booked", async () => {
   const table = memory();
-  const body = { items: [{ note: "WTU-1" }] };
-  const errors = [{ param: "items[0].note", message: "is unknown; known are product_id, quantity" }];
-  const outbox = tab(table, { refusal: { status: 400, code: "REQUEST_INVALID", problem: { errors } } }, BOOKED);
-  await outbox.keep({ ...sale("1"), body });
-  await outbox.send();
-  assert.deepEqual(await states(table), ["waiting"]);
-  await outbox.send();
-  assert.deepEqual([await states(table), outbox.sent.at(-1).body], [["booked"], body]);
-});
-
-test("during the upgrade, an offline order is sent without the flag that lets it wait", async () => {
-  const table = memory();
-  const outbox = tab(table, { refusal: new Refused(409, { code: "UPGRADE_UNFINISHED" }) }, SILENCE, BOOKED);
+  const outbox = tab(table, SILENCE, BOOKED);
   await outbox.keep({ ...sale("1"), path: "/orders", body: { allow_short: true }, pickup: { customer: "Zoé" } });
   await outbox.send();
   await outbox.send();
-  assert.deepEqual(
-    outbox.sent.map(({ body }) => body),
-    [{ allow_short: true }, {}, {}],
-  );
+  const request = { path: "/orders", body: { allow_short: true }, key: "1" };
+  assert.deepEqual(outbox.sent, [request, request]);
   assert.deepEqual(await states(table), ["booked"]);
   assert.doesNotMatch(JSON.stringify(await table.all()), /Zoé/);
 });

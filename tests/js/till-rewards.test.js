@@ -51,7 +51,7 @@ test("both requests ask for promotions, and only the offline one names the savin
   assert.deepEqual(slipOf(BASKET, priced, [], 2).promotions, [{ name: "Tea week", amount: "2.00" }]);
 });
 
-test("a shop without promotions sends only what an older server knows", () => {
+test("a shop without promotions sends no field about them", () => {
   assert.deepEqual(Object.keys(requestOf(BASKET, priceBasket(BASKET, shopWith(), NOW), 2)), [
     "items",
     "expected_total",

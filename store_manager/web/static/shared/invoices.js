@@ -265,13 +265,8 @@ export function BuyerForm({ order, customer, last, wrong, issue, onClose }) {
   /** @param {Values} values */
   function onSubmit(values) {
     const buyer = Object.fromEntries(["name", ...DETAILS].map((name) => [name, values[name]]));
-    // Without what is empty, an older server takes the request too.
     const { buyer_order_number, exemption_kind } = values;
-    return issue({
-      buyer: { ...buyer, province: buyer.province ?? undefined },
-      buyer_order_number: buyer_order_number ?? undefined,
-      exemption_kind: exemption_kind ?? undefined,
-    });
+    return issue({ buyer, buyer_order_number, exemption_kind });
   }
   if (lacking.length > 0) {
     return [

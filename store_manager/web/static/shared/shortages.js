@@ -5,7 +5,6 @@ import { confirm } from "../ui/dialog.js";
 import { Notice } from "../ui/notice.js";
 import { h } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { needsUpgrade } from "./upgrades.js";
 
 const t = texts("stock");
 
@@ -47,7 +46,7 @@ export async function changeStock(send, writtenOff = 0) {
     if (!(await confirm({ title: t("takes_reserved"), text: t("takes_reserved_text"), action: t("save_anyway") }))) {
       return false;
     }
-    await send({ allow_short: true }).catch((error) => Promise.reject(needsUpgrade(error) ? refusal : error));
+    await send({ allow_short: true });
   }
   return true;
 }

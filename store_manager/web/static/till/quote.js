@@ -1,16 +1,13 @@
 // Saves the basket as a quote, and shows the quote that a basket comes from.
 
 import { toDecimal } from "../shared/amounts.js";
-import { addressOfCustomer, MailButton, mayMail } from "../shared/mail.js";
-import { printQuote } from "../shared/orders/printing.js";
 import { describeQuote, MailQuote, PrintQuote, quoteTitle } from "../shared/quotes.js";
-import { needsUpgrade } from "../shared/upgrades.js";
 import { callOnce, Refused } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { date, money, today } from "../ui/formats.js";
 import { Action } from "../ui/notice.js";
-import { h, useState } from "../ui/preact.js";
+import { h, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { isQuoted, isWholeQuote } from "./basket/quoted.js";
 import { refresh, summaryOf } from "./checkout.js";
@@ -30,18 +27,17 @@ const invoices = texts("invoices");
 /** @param {Props} props */
 export function QuoteDialog({ till, onClose }) {
   const [saved, setSaved] = useState(/** @type {Quote | null} */ (null));
-  const [canSave, setCanSave] = useState(till.may("save_quote") && Boolean(till.shop.quote_days));
-  const [wasOnline] = useState(till.isOnline);
+  // Once the form is shown, it stays while the connection is lost.
+  const showsForm = useRef(false);
+  showsForm.current ||= till.isOnline;
   if (saved) {
     return h(SavedQuote, { quote: saved, onClose });
   }
-  return wasOnline && canSave
-    ? h(QuoteForm, { till, onClose, onSaved: setSaved, onTooEarly: () => setCanSave(false) })
-    : h(UnnumberedQuote, { till, onClose });
+  return showsForm.current ? h(QuoteForm, { till, onClose, onSaved: setSaved }) : h(OfflineQuote, { till, onClose });
 }
 
-/** @param {Props & {onSaved: (quote: Quote) => void, onTooEarly: () => void}} props */
-function QuoteForm({ till, onClose, onSaved, onTooEarly }) {
+/** @param {Props & {onSaved: (quote: Quote) => void}} props */
+function QuoteForm({ till, onClose, onSaved }) {
   const { cart } = till;
   const { customer, lines } = cart.basket;
   const former = lines.some(isQuoted) ? cart.basket.quote : undefined;
@@ -71,9 +67,6 @@ function QuoteForm({ till, onClose, onSaved, onTooEarly }) {
         till.endSale();
       });
     } catch (error) {
-      if (needsUpgrade(error) || (error instanceof Refused && error.code === "ROUTE_NOT_FOUND")) {
-        return onTooEarly();
-      }
       if (error instanceof Refused && error.code === "TOTAL_CHANGED") {
         await refresh(till);
       }
@@ -126,34 +119,20 @@ const SavedQuote = ({ quote, onClose }) =>
     ),
   );
 
-/** If no quote can be saved, the basket is parked. Only the server can make its paper. @param {Props} props */
-function UnnumberedQuote({ till, onClose }) {
-  const user_id = till.cart.basket.customer?.user_id;
-  const { expected_total: _, quote_id: _id, quote_lines: _lines, ...priced } = till.cart.request();
-  const basket = { ...priced, ...(user_id && { user_id }), location: till.namedLocation };
+/** Only the server can save a quote, so the basket is parked. @param {Props} props */
+function OfflineQuote({ till, onClose }) {
   async function park() {
     await till.parking.park();
     onClose();
   }
-  const papers = [
-    ["en", "fr"].map((lang) =>
-      h(Action, { class: "quiet", run: () => printQuote({ ...basket, lang }).then(park) }, invoices(`print_${lang}`)),
-    ),
-    mayMail("mail_quote") &&
-      h(MailButton, {
-        label: invoices("mail"),
-        findAddress: () => addressOfCustomer(user_id),
-        send: (request) => callOnce("POST", "/orders/quote/mails", { body: { ...basket, ...request } }).then(park),
-      }),
-  ];
   return h(
     Dialog,
     { title: t("quote"), onClose },
-    h("p", null, t(till.isOnline ? "unnumbered_text" : "offline_text")),
+    h("p", null, t("offline_text")),
     h(
       "div",
       { class: "buttons" },
-      till.isOnline ? papers : h(Action, { run: park }, texts("counter")("park")),
+      h(Action, { run: park }, texts("counter")("park")),
       h("button", { type: "button", class: "quiet", onClick: onClose }, texts("ui")("cancel")),
     ),
   );

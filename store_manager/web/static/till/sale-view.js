@@ -265,7 +265,7 @@ function rareActions(till, open) {
     till.may("place_order") &&
       otherLocations(till).length > 0 &&
       option("shops", t("other_shops"), canReserve && isOnline, prepared("other-shops")),
-    (till.may("save_quote") || till.may("print_quote")) && option("sale", t("quote"), canReserve, prepared("quote")),
+    till.may("save_quote") && option("sale", t("quote"), canReserve, prepared("quote")),
   ].filter(Boolean);
 }
 

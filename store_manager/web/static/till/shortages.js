@@ -1,8 +1,7 @@
 // Takes more than is available, once the clerk has agreed. The request itself carries `allow_short`, so a basket that is
 // corrected or abandoned leaves nothing in the stock.
 
-import { needsUpgrade } from "../shared/upgrades.js";
-import { call, isFromOlderServer, newKey, Refused } from "../ui/api.js";
+import { call, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { quantity } from "../ui/formats.js";
@@ -110,7 +109,7 @@ export async function sendAllowingShort(purchase, send, shortages = purchase.car
     throw new Mistake(texts("errors")("STOCK_SHORT"));
   }
   try {
-    return await (shortages.length > 0 ? sendShort(purchase, send, shortages) : send({}));
+    return await send(shortages.length > 0 ? { allow_short: true } : {});
   } catch (error) {
     const lines = error instanceof Refused && error.code === "STOCK_SHORT" && error.problem.lines;
     if (!lines || lines.length === 0) {
@@ -119,40 +118,5 @@ export async function sendAllowingShort(purchase, send, shortages = purchase.car
     purchase.cart.agreedShortages = [];
     const byProduct = new Map(/** @type {Shortage[]} */ (lines).map((one) => [one.product_id, one]));
     return sendAllowingShort(purchase, send, [...byProduct.values()]);
-  }
-}
-
-/** @template T @param {Purchase} purchase @param {(flag: Flag) => Promise<T>} send @param {Shortage[]} shortages */
-async function sendShort({ till, cart }, send, shortages) {
-  try {
-    return await send({ allow_short: true });
-  } catch (error) {
-    // A note waits for the upgrade too, so found units would be left behind.
-    if (!needsUpgrade(error) || cart.basket.lines.some((line) => line.note)) {
-      throw error;
-    }
-    await addAsFound(till, shortages);
-    return send({});
-  }
-}
-
-/** Add the missing units to the stock, for as long as servers of 1.3.0 may run. @param {Till} till @param {Shortage[]} shortages */
-async function addAsFound(till, shortages) {
-  const summary = describeShortages(till, shortages);
-  for (const { product_id, requested, available } of shortages) {
-    const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
-    const options = { path: { product_id }, query: { location: till.namedLocation }, summary };
-    /** @param {{ for_sale?: boolean }} more */
-    const adjust = (more) =>
-      till.connection.attempt(
-        call("POST", "/stocks/{product_id}/adjustments", { ...options, body: { ...body, ...more }, key: newKey() }),
-      );
-    // Without a response the sale goes on offline, and the server books the missing units with it.
-    const first = await adjust({ for_sale: true });
-    const { refusal } = isFromOlderServer(first.refusal) ? await adjust({}) : first;
-    if (refusal) {
-      throw refusal;
-    }
-    till.copy.available.delete(product_id);
   }
 }

@@ -168,7 +168,7 @@ export class Till {
     return shop()?.tills.find((one) => one.till === code)?.location ?? currentLocation();
   }
 
-  /** The location for a request. A single shop names none, so that a server of version 1.0.0 understands it. */
+  /** The location for a request. A single shop names none, as in the requests that the browser has stored. */
   get namedLocation() {
     const { location } = this;
     return isChain() || location !== MAIN ? location : undefined;

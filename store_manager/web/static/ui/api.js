@@ -42,10 +42,6 @@ export class Refused extends Error {
   }
 }
 
-/** Tell whether a server has refused a field that only later releases know. @param {Refused | undefined} refusal */
-export const isFromOlderServer = (refusal) =>
-  refusal?.problem.errors?.some(({ message }) => /^is (unknown; known are|read-only here)/.test(message));
-
 export const hooks = {
   /** Told of every call that needs a sign-in, also a quiet one. @type {() => void} */
   signedOut: () => {},
@@ -215,12 +211,6 @@ export async function readPage(path, query) {
   const response = await send("GET", path, url(path, query), { headers: { Accept: "text/html" } });
   const page = await response.text().catch(() => Promise.reject(new Unanswered()));
   return new DOMParser().parseFromString(page, "text/html").body;
-}
-
-/** Return the text of the page that the API makes of a body. @param {string} path @param {object} body */
-export async function makePage(path, body) {
-  const response = await send("POST", path, url(path), { body, headers: { Accept: "text/html" } });
-  return response.text().catch(() => Promise.reject(new Unanswered()));
 }
 
 /** @param {Blob} file @param {string} filename */

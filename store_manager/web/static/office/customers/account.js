@@ -238,12 +238,10 @@ function Correction({ userId, payment, onClose }) {
 /** @param {DialogProps} props */
 function Terms({ account, onClose }) {
   const limit = Number(account.limit) ? decimalInput(account.limit) : "";
-  const form = useForm({ limit, due_days: String(account.due_days), from_month_end: account.due_from_month_end });
+  const form = useForm({ limit, due_days: String(account.due_days), due_from_month_end: account.due_from_month_end });
   /** @param {Values} values */
-  async function onSubmit({ limit, due_days, from_month_end }) {
+  async function onSubmit({ limit, due_days, due_from_month_end }) {
     const path = { user_id: account.user_id };
-    // Without what is unchanged, an older server takes the request too.
-    const due_from_month_end = from_month_end === Boolean(account.due_from_month_end) ? undefined : from_month_end;
     await call("PUT", "/users/{user_id}/account", { path, body: { limit, due_days, due_from_month_end } });
     await onClose();
   }
@@ -256,7 +254,7 @@ function Terms({ account, onClose }) {
       h(Field, { name: "limit", label: t("limit"), hint: t("limit_hint"), kind: "money", required: true, min: 0 }),
       h(Field, { name: "due_days", label: t("due_days"), kind: "whole", required: true, max: 365 }),
       h(Field, {
-        name: "from_month_end",
+        name: "due_from_month_end",
         label: t("from_month_end"),
         hint: t("from_month_end_hint"),
         kind: "checkbox",

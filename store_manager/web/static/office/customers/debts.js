@@ -45,12 +45,8 @@ export const maySeeDebts = () => may("report_debts") && worksAt(ALL);
 
 /** Return the customers whose accounts are not settled, if the caller may see them. */
 export async function readDebtors() {
-  if (!maySeeDebts()) {
-    return [];
-  }
-  // Until an upgrade is finished, the report reads every card. A shop without debts is spared that.
-  const booked = await call("GET", "/users/reports/debts", { query: { journal_only: true }, timeoutMs: 60000 });
-  return Number(booked.journal_receivables) ? (await readDebtPages("")).flatMap((page) => page.customers) : [];
+  const pages = maySeeDebts() ? await readDebtPages("") : [];
+  return pages.flatMap((page) => page.customers);
 }
 
 /** @param {Schema<"Debtor">} debtor */

@@ -3,8 +3,7 @@
 import { CustomerName } from "../../shared/orders/labels.js";
 import { splitPickup } from "../../shared/orders/pickup.js";
 import { listUntracked } from "../../shared/orders/untracked.js";
-import { needsUpgrade } from "../../shared/upgrades.js";
-import { call, Refused } from "../../ui/api.js";
+import { call } from "../../ui/api.js";
 import { dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
@@ -89,7 +88,8 @@ async function readShortages(place) {
   const entries = [];
   let isPartial = false;
   for (const location of shown) {
-    const { stocks, next } = await readShortPage(location);
+    const query = { short: true, limit: PAGE, location: named(location) };
+    const { stocks, next } = await call("GET", "/stocks/reports/low-stock", { query });
     entries.push(
       ...stocks.map((line) => ({
         name: nameOf(line),
@@ -105,19 +105,6 @@ async function readShortages(place) {
   }
   const rest = { hint: firstNames(entries), all: href("stock") };
   return entries.length > 0 ? counted("short", entries, isPartial, { ...rest, tone: "bad" }) : null;
-}
-
-/** A shop has no shortages until its upgrade is finished. @param {string} location */
-async function readShortPage(location) {
-  const query = { short: true, limit: PAGE, location: named(location) };
-  try {
-    return await call("GET", "/stocks/reports/low-stock", { query });
-  } catch (error) {
-    if (needsUpgrade(error)) {
-      return { stocks: [], next: null };
-    }
-    throw error;
-  }
 }
 
 /** @param {Place} place */
@@ -142,34 +129,18 @@ async function readLowStock(place) {
 
 /** A product that was never counted at a location is not running low there. @param {string} location */
 async function readLow(location) {
+  const query = { counted: true, limit: PAGE, location: named(location) };
   /** @type {Schema<"StockLine">[]} */
   const lines = [];
   let cursor = /** @type {string | null} */ (null);
   let requests = 0;
   do {
-    const page = await readLowPage(location, cursor);
-    lines.push(...page.stocks.filter((line) => line.counted));
+    /** @type {Schema<"StockLinePage">} */
+    const page = await call("GET", "/stocks/reports/low-stock", { query: { ...query, cursor } });
+    lines.push(...page.stocks);
     cursor = page.next;
   } while (cursor && ++requests < MAX_STOCK_PAGES);
   return { lines: lines.map((line) => ({ ...line, location })), isPartial: Boolean(cursor) };
-}
-
-/**
- * A server of version 1.1.0 refuses `counted`.
- * @param {string} location
- * @param {string | null} cursor
- * @returns {Promise<Schema<"StockLinePage">>}
- */
-async function readLowPage(location, cursor) {
-  const query = { cursor, limit: PAGE, location: named(location) };
-  try {
-    return await call("GET", "/stocks/reports/low-stock", { query: { ...query, counted: true } });
-  } catch (error) {
-    if (error instanceof Refused && error.problem.errors?.some(({ param }) => param === "counted")) {
-      return call("GET", "/stocks/reports/low-stock", { query });
-    }
-    throw error;
-  }
 }
 
 /** @param {Place} place */
@@ -277,9 +248,8 @@ async function readDebts() {
 
 /** Ask the owner of a new shop or location for the last day of its set-up. @returns {Promise<Task | null>} */
 async function readSetUp() {
-  // A server of version 1.4.0 refuses the filter.
-  const found = await call("GET", "/locations", { query: { needs_set_up_until: true } }).catch(() => null);
-  const links = (found?.locations ?? [])
+  const { locations } = await call("GET", "/locations", { query: { needs_set_up_until: true } });
+  const links = locations
     .filter(maySetUp)
     .map(({ location, name }) =>
       h(

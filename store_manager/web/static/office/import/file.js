@@ -92,8 +92,8 @@ const waitsForImport = (match) => Boolean(match.accepted_cost);
 /** Store what a supplier's items are. The store then needs these answers no more. @param {Sheet["new_matches"]} matches @param {Answers} answers */
 async function remember(matches, answers) {
   for (const { row, ...body } of may("set_supplier_match") ? matches : []) {
-    await call("PUT", "/supplier-matches", { body: { ...body, accepted_cost: body.accepted_cost ?? undefined } });
-    // Some sizes hold for one row only. During an upgrade, so does a cost.
+    await call("PUT", "/supplier-matches", { body });
+    // Some sizes hold for one row only. So does a cost, if the user's role may not see costs.
     const answer = answers.get(row);
     if ((body.accepted_cost || !answer?.acceptsCost) && (body.case_size || !answer?.case_size)) {
       answers.delete(row);

@@ -199,9 +199,8 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
     const before = /** @type {Values} */ (stored ? { ...promotion, ...termsOf(stored) } : {});
     const changed = wanted.filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(before[name] ?? null));
     // The fields of a deal make sense only together, but the goods, steps and groups of tiers each stand alone.
-    const formerTiers = promotion?.kind === "tiers" && { steps: [], customer_groups: [] };
-    const terms = Object.entries({ ...formerTiers, ...termsOf(deal) });
-    const staysTiers = formerTiers && termsOf(deal).kind === "tiers";
+    const terms = Object.entries(termsOf(deal));
+    const staysTiers = promotion?.kind === "tiers" && termsOf(deal).kind === "tiers";
     const isNewDeal = stored && !staysTiers && terms.some(([name]) => changed.some(([other]) => other === name));
     const body = /** @type {Schema<"PromotionNew">} */ (Object.fromEntries([...changed, ...(isNewDeal ? terms : [])]));
     if (!promotion) {

@@ -80,12 +80,12 @@ export function dealOf(terms) {
 }
 
 /**
- * Return the fields of the API that say what a promotion does, with null for those that it must not have.
- * Other kinds lack the fields of tiers, which a server of 1.4.0 would refuse.
+ * Return the fields of the API that say what a promotion does, with null or [] for those that it must not have.
  * @param {Deal} deal @returns {Terms}
  */
 export function termsOf({ sort, parts, percent, amount, price, minimum, paid, steps, groups }) {
-  const none = { ...ALL_GOODS, parts: [], percent: null, amount: null, price: null, minimum: null, discounted: null };
+  const noFigures = { percent: null, amount: null, price: null, minimum: null, discounted: null };
+  const none = { ...ALL_GOODS, ...noFigures, parts: [], steps: [], customer_groups: [] };
   if (hasTiers(sort)) {
     return { ...none, ...goodsOf(parts[0]), kind: "tiers", steps, customer_groups: groups };
   }

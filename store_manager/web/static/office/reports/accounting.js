@@ -36,12 +36,9 @@ const t = texts("reports");
 
 const MAX_JOURNAL_LINES = 500;
 
-/** A server of version 1.4.0 knows only `day`. @param {Days} days */
-export const takingsQuery = ({ from, to, location }) => (from === to ? { day: to, location } : { from, to, location });
-
 /** Return the takings of each method, the highest first. @param {Days} days */
 export async function readTakings(days) {
-  const { methods } = await call("GET", "/orders/reports/takings", { query: takingsQuery(days) });
+  const { methods } = await call("GET", "/orders/reports/takings", { query: days });
   return methods.filter(isRealMethod).sort((one, other) => Number(other.total) - Number(one.total));
 }
 

@@ -1,6 +1,5 @@
 // The unpaid orders of a period, which Home shows apart from its revenue.
 
-import { Refused } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -15,27 +14,20 @@ import { readDays, readSales } from "./sales-figures.js";
 const t = texts("home");
 
 /**
- * Read the paid sales, and the unpaid orders beside them. A server of 1.4.0 can't tell them apart.
+ * Read the paid sales, and the unpaid orders beside them.
  * @param {Span} span @param {boolean} isByHour
  * @returns {Promise<import("./sales-figures.js").Sales & { unpaid?: Unpaid }>}
  */
 export async function readPaidSales(span, isByHour) {
-  try {
-    const earlier = earlierQuery(span);
-    const [sales, days, daysBefore] = await Promise.all([
-      readSales(span, isByHour, true),
-      readDays({ ...span.days, paid: false }),
-      earlier ? readDays({ ...earlier, paid: false }) : [],
-    ]);
-    const orders = days.reduce((count, day) => count + day.orders, 0);
-    const revenue = total(days, (day) => day.revenue);
-    return { ...sales, unpaid: { orders, revenue, hasEarlier: daysBefore.length > 0 } };
-  } catch (error) {
-    if (error instanceof Refused && error.problem.errors?.some(({ param }) => param === "paid")) {
-      return readSales(span, isByHour);
-    }
-    throw error;
-  }
+  const earlier = earlierQuery(span);
+  const [sales, days, daysBefore] = await Promise.all([
+    readSales(span, isByHour, true),
+    readDays({ ...span.days, paid: false }),
+    earlier ? readDays({ ...earlier, paid: false }) : [],
+  ]);
+  const orders = days.reduce((count, day) => count + day.orders, 0);
+  const revenue = total(days, (day) => day.revenue);
+  return { ...sales, unpaid: { orders, revenue, hasEarlier: daysBefore.length > 0 } };
 }
 
 /** @param {Days} days @param {Unpaid} [unpaid] */

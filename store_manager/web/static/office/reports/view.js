@@ -14,7 +14,7 @@ import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { ALL } from "../scope.js";
-import { Closing, Closings, Journal, journalCursor, Takings, Taxes, takingsQuery } from "./accounting.js";
+import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
 import { Balances } from "./balances.js";
 import { SalesByClerk, SalesByHour } from "./breakdowns.js";
 import { choiceBar, describeDays, useChoices } from "./choices.js";
@@ -103,7 +103,6 @@ const REPORTS = {
   takings: {
     component: Takings,
     path: "/orders/reports/takings",
-    fileQuery: ({ days }) => takingsQuery(days),
     compares: "days",
     usualPeriod: "today",
   },

@@ -110,10 +110,10 @@ async function findKits(text) {
   return { results };
 }
 
-/** Return who has paid a debt with this reference. A server of 1.4.0 refuses the question. @param {string} text */
+/** Return who has paid a debt with this reference. @param {string} text */
 async function findPayers(text) {
-  const page = await unlessRefused(call("GET", "/users", { query: { payment_reference: text }, quiet: true }), [400]);
-  return page?.users ?? [];
+  const { users } = await call("GET", "/users", { query: { payment_reference: text }, quiet: true });
+  return users;
 }
 
 /** @type {Source["find"]} */
@@ -197,8 +197,8 @@ async function findInvoices(text) {
 /** @type {Source["find"]} */
 async function findQuotes(text) {
   const isAsked = text.length >= MIN_NAME_LENGTH;
-  // Too many customers may match, and a server of 1.4.0 has no quotes.
-  const page = isAsked ? await unlessRefused(call("GET", "/quotes", searchFor(text)), [400, 404]) : null;
+  // Too many customers may match.
+  const page = isAsked ? await unlessRefused(call("GET", "/quotes", searchFor(text)), [400]) : null;
   const results = (page?.quotes ?? []).map((quote) => ({
     address: href("quotes", quote.quote_id),
     title: quoteTitle(quote),

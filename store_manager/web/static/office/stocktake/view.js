@@ -1,6 +1,5 @@
 // Counts goods while the shop sells. Each count has its time, and the store adds the movements since then.
 
-import { needsUpgrade } from "../../shared/upgrades.js";
 import { call } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { h } from "../../ui/preact.js";
@@ -58,7 +57,7 @@ async function preview(lines, allowsShort) {
 async function findDifferences(lines) {
   const rows = await preview(lines, false);
   const belowReserved = lines.filter((_, index) => rows[index].problem?.code === "COUNT_BELOW_RESERVED");
-  const short = await preview(belowReserved, true).catch((error) => (needsUpgrade(error) ? [] : Promise.reject(error)));
+  const short = await preview(belowReserved, true);
   return rows
     .map((row) => short.find((one) => one.product === row.product && !one.problem) ?? row)
     .filter(({ before, after, problem }) => problem || before !== after);

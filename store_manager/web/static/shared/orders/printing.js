@@ -1,6 +1,6 @@
 // Prints the store's documents: receipts on this device's receipt printer if it has one, or through a hidden frame.
 
-import { call, isFromOlderServer, makePage, Refused, readPage, Unanswered, url } from "../../ui/api.js";
+import { call, readPage, Unanswered, url } from "../../ui/api.js";
 import { Action } from "../../ui/notice.js";
 import { h, useId } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -10,19 +10,16 @@ import { printDocument } from "../equipment/printer.js";
 const t = texts("orders");
 
 /** Print a page of the API. Throws `Unanswered` if it is no document. @param {string} path @param {object} [query] */
-const print = (path, query) => printFrame({ src: url(path, { paper: paper(), ...query }) });
-
-/** @param {{ src: string } | { srcdoc: string }} source */
-async function printFrame(source) {
+async function print(path, query) {
   document.getElementById("receipt")?.remove();
   const frame = Object.assign(document.createElement("iframe"), { id: "receipt", className: "unseen", tabIndex: -1 });
   frame.setAttribute("aria-hidden", "true");
-  Object.assign(frame, source);
+  frame.src = url(path, { paper: paper(), ...query });
   await new Promise((resolve) => {
     frame.addEventListener("load", resolve);
     document.body.append(frame);
   });
-  if (!frame.contentDocument?.querySelector("html[class^=paper-], link[href*=purchase-order]")) {
+  if (!frame.contentDocument?.querySelector("html[class^=paper-]")) {
     throw new Unanswered();
   }
   // The typeface of a paper may come later than the paper. If it fails, the device's own is printed.
@@ -51,14 +48,7 @@ const printPaper = (key, path, query) =>
   printMarked(key, (isPrinted) => {
     const marked = { ...query, copy: query?.copy || isPrinted };
     // A frame can't tell why it failed, and can't ask for a sign-in, so the page is read first.
-    const read = () =>
-      readPage(path, marked).catch((error) => {
-        if (!(error instanceof Refused && isFromOlderServer(error))) {
-          throw error;
-        }
-        marked.copy = undefined;
-        return readPage(path, marked);
-      });
+    const read = () => readPage(path, marked);
     return printDocument(read, () => read().then(() => print(path, marked)));
   });
 
@@ -115,9 +105,6 @@ export async function printSavedQuote(quote_id, lang) {
   await call("GET", "/quotes/{quote_id}", { path: { quote_id } });
   await print(`/quotes/${quote_id}/quote.html`, { lang, paper: null });
 }
-
-/** @param {object} basket */
-export const printQuote = async (basket) => printFrame({ srcdoc: await makePage("/orders/quote.html", basket) });
 
 /** @param {{onChosen?: () => void}} props */
 export function PaperChoice({ onChosen }) {

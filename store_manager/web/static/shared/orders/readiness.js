@@ -18,7 +18,7 @@ export const isOpen = ({ status }) => status === "CONFIRMED" || status === "PAID
 /** @param {{ status: string, waiting?: boolean | null }} order */
 export const isReady = (order) => isOpen(order) && order.waiting === false;
 
-/** A server of 1.3.0 does not say whether an order waits. @param {boolean | undefined} isWaiting */
+/** There is no mark if the stock could not be read. @param {boolean | undefined} isWaiting */
 export const readinessMark = (isWaiting) =>
   isWaiting !== undefined &&
   h("span", { class: isWaiting ? "mark bad" : "mark good" }, t(isWaiting ? "waiting" : "ready"));

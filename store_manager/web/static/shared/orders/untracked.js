@@ -1,7 +1,8 @@
 // The goods of an order about which the stock says nothing.
 
 /**
- * Return the lines that are still to be handed over, and whose stock is not tracked. Servers of 1.4.0 don't tell.
+ * Return the lines that are still to be handed over, and whose stock is not tracked.
+ * The orders that a till of 1.4.0 has stored lack `tracked`.
  * @template {{ tracked?: boolean, card_id?: string | null, quantity: number, handed_over: number, given_up: number }} Line
  * @param {{ lines: Line[] }} order
  */

@@ -356,7 +356,7 @@ export function priceBasket(basket, shop, at) {
     kits: kitsIn(lines, offers, { savings: priced.savings, lineSavings }, places),
     rates,
     pricesIncludeTax: terms.pricesIncludeTax,
-    // A server of version 1.0.0 refuses these fields, and its shop has no promotions.
+    // Without promotions the fields are left out. They are part of the digest of a request that is repeated.
     asked:
       campaign?.promotions.length && !order
         ? { apply_promotions: true, ...(codes.length > 0 && { promotion_codes: codes }) }
@@ -375,7 +375,7 @@ export function priceBasket(basket, shop, at) {
  */
 export function requestOf(basket, priced, places, withPrices = false) {
   const { lines, discounts, order, quote } = basket;
-  // Without the field, the units of an order would keep a note that was removed. A server of 1.3.0 refuses the field.
+  // Without the field, the units of an order would keep a note that was removed.
   const hadNotes = order?.lines.some((line) => line.note);
   const items = lines.map(({ product, quantity, price: unitPrice, note }) => ({
     product_id: product.product_id,

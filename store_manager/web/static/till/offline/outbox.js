@@ -3,8 +3,6 @@
 // Invariant: a sale leaves the disk unbooked only if its first request was refused while the clerk waited, or if a
 // person discards it. Every request for a sale has the same idempotency key, so it is booked once, whichever tab sends it.
 
-import { needsUpgrade } from "../../shared/upgrades.js";
-import { isFromOlderServer } from "../../ui/api.js";
 import { ownStoreId, HEADER as STORE_HEADER } from "../../ui/store-id.js";
 import { sendFormer } from "./former-page.js";
 
@@ -42,6 +40,10 @@ import { sendFormer } from "./former-page.js";
 /** Longer than a first request may take. */
 export const LEASE_MS = 20_000;
 const BOOKED_KEPT = 20;
+
+/** Tell whether a server has refused a field that only later releases know. @param {Refusal | undefined} refusal */
+const isFromOlderServer = (refusal) =>
+  refusal?.problem.errors?.some(({ message }) => /^is (unknown; known are|read-only here)/.test(message));
 
 /** Another tab has stored a sale with this id. */
 export class DuplicateSale extends Error {}
@@ -201,11 +203,6 @@ export class Outbox {
     const { order, refusal, hasFailed } = await (sale.former
       ? sendFormer(sale.former, sale.body, this.#post)
       : this.#post(sale.path, sale.body, sale.key, sale.storeId ? { [STORE_HEADER]: sale.storeId } : undefined));
-    if ("allow_short" in sale.body && needsUpgrade(refusal)) {
-      const { allow_short: _, ...body } = sale.body;
-      await this.#advance(sale.id, { body });
-      return this.#sendOne({ ...sale, body });
-    }
     if (isFromOlderServer(refusal)) {
       // It would misread the sale without that field. An upgraded server gets a later attempt.
       this.obstacle = "older server";

@@ -114,15 +114,9 @@ export function HandOver({ order, asksForNote, finish, onCancel }) {
     }
     const isAll =
       sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
-    // Only notes tell the units of a product apart, and a server of 1.3.0 refuses `line`.
     const parts = chosen.flatMap((units) => splitByNote(units, values));
     const addsNotes = parts.some(({ note }) => note);
-    const hasNotes = addsNotes || order.lines.some((line) => line.note);
-    const items = parts.map((part) => ({
-      ...namedLine(part),
-      line: hasNotes ? part.line.line : undefined,
-      note: part.note,
-    }));
+    const items = parts.map((part) => ({ ...namedLine(part), note: part.note }));
     const send = (flag = {}) =>
       callOnce("POST", "/orders/{order_id}/fulfilment", {
         ...targetOf(order),
