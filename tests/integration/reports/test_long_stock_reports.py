@@ -146,8 +146,9 @@ def test_estimates_of_a_past_stock_read_the_former_costs_together(app, monkeypat
     assert ([values[item["product_id"]] for item in items], reads.call_count) == (["2.00", "4.00", "6.00"], 1)
 
 
-def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch):
+def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch, travel):
     Stockroom(app).sell(one(new_item(on_hand=5, cost=Decimal(2))))
+    travel.to(clocks.now())  # other tests have booked ahead, so a later moment may have more movements
     days, may_go_on, walk_back = DayRange(*[clocks.now().date()] * 2, UTC), threading.Event(), stock_scans.walk_back
     whole = stock_journal.sum_debits(days)
     monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 2)
