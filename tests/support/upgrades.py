@@ -36,6 +36,14 @@ def upgraded_at(moment, first=past_upgrades.TO_1_1):
         _forget(*(upgrade.fact for upgrade in passed))
 
 
+def make_older(first=past_upgrades.TO_1_1):
+    """Make the keyspace in use a store that has not finished this past upgrade. This release has not synced it."""
+    unfinished = past_upgrades.PAST_UPGRADES[past_upgrades.PAST_UPGRADES.index(first) :]
+    _set_outcome(APPLIED, *(upgrade.migration for upgrade in unfinished))
+    _set_outcome(None, upgrades.MIGRATION)
+    _forget(upgrades.FINISHED_AT, upgrades.OLDEST_RELEASE, *(upgrade.fact for upgrade in unfinished))
+
+
 def make_new():
     """Make the keyspace in use a store that this release has created."""
     _set_outcome(NOT_NEEDED, upgrades.MIGRATION, *(upgrade.migration for upgrade in past_upgrades.PAST_UPGRADES))

@@ -88,23 +88,3 @@ def require_not_fenced_off() -> None:
 
 def _parse(release: str) -> list[int]:
     return [int(number) for number in release.split(".")]
-
-
-class Upgrade:  # TRANSITION
-    release = migration = fact = ""
-
-    def is_finished(self) -> bool:
-        return True
-
-    is_finished_by_now = is_finished
-
-    def require_finished(self, what: str) -> None:
-        pass
-
-    def was_unfinished_at(self, moment) -> bool:
-        return False
-
-
-UPGRADES = TO_1_1, TO_1_2, TO_1_3, TO_1_4, TO_1_5 = Upgrade(), Upgrade(), Upgrade(), Upgrade(), Upgrade()
-list_unfinished = list
-unfinished_error = UpgradeUnfinished

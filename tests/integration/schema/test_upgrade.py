@@ -17,6 +17,7 @@ from store_manager.services.purchasing.steps import Item
 from store_manager.services.stock import stock_lists
 from store_manager.settings import to_environment
 from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.hosting.cluster_commands import SCRIPT
 from tests.support.shop import shops
 
 
@@ -38,7 +39,7 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
         own_tables.write_migration(database, own_tables.SchemaMigration(book=own_tables.BOOK, **record))
 
         synced = subprocess.run(
-            [sys.executable, "-c", "from store_manager.cli import main; main(['schema', 'sync', '--json'])"],
+            [sys.executable, "-c", SCRIPT, "schema", "sync", "--json", "--servers-stopped"],
             cwd=tmp_path,
             env=os.environ | to_environment(own) | {"SCHEMA_MIGRATIONS": str(tmp_path)},
             capture_output=True,

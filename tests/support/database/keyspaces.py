@@ -66,7 +66,7 @@ def spare_keyspace(database: Database, settings: Settings, cassandra: Place) -> 
             _synced_spares.add(name)
         clear(database)
         forget_deletions(database)
-        _finish_upgrades()
+        forget_upgrades()
     yield spare
     is_removed_with_node = cassandra.temporary or name.startswith(kept_node.PREFIX)
     if not is_removed_with_node:
@@ -126,11 +126,12 @@ def _truncate_all(raw: Any, tables: list[str]) -> None:
 def reset(database: Database) -> None:
     """Make the keyspace in use an empty store that has started, so its first request costs no more than the others."""
     clear(database)
-    _finish_upgrades()
+    forget_upgrades()
     currencies.fix(currencies.DEFAULT)
 
 
-def _finish_upgrades() -> None:
+def forget_upgrades() -> None:
+    """Make the keyspace in use a store that this release has created."""
     if not upgrades.read() or past_upgrades.list_unrecorded():  # a test has applied migrations
         from tests.support.upgrades import make_new  # noqa: PLC0415 - pytest has to load its plugins first
 

@@ -38,9 +38,9 @@ def start(monkeypatch):
     steps = MagicMock()
     for name in ("connections", "sync", "restoring", "restore_dialog"):
         monkeypatch.setattr(startup, name, getattr(steps, name))
-    for name in ("first_start", "currency_changes", "regions", "legacy_search", "finishing_upgrades", "replication"):
+    for name in ("first_start", "currency_changes", "regions", "fences", "replication"):
         monkeypatch.setattr(deployments, name, getattr(steps, name))
-    steps.finishing_upgrades.REMINDER = "Finish the upgrade."
+    steps.fences.REMINDER = "Finish the upgrade."
     monkeypatch.setattr(upgrades, "read", lambda: False)
 
     def sync(deployment, *, is_new, **settings):
@@ -93,7 +93,7 @@ def test_only_a_store_without_other_servers_finishes_its_upgrade(start, capsys, 
     startup.restore_shop(deployment, Settings(), MagicMock(), (), (), keep_keys=False)
     assert steps.sync.call_args.kwargs["options"].servers_stopped is is_alone
     assert steps.restoring.Restore.call_args.kwargs["servers_stopped"] is is_alone
-    assert steps.finishing_upgrades.finish.called is is_alone
+    assert steps.fences.finish_upgrade.called is is_alone
     assert ("Finish the upgrade." in capsys.readouterr().err) is not is_alone
 
 
@@ -106,7 +106,7 @@ def test_a_member_stops_acting_alone_when_its_shop_grows_while_it_runs(start, mo
     member = deployments.choose(1)
 
     def observe():
-        finishes_upgrade = start(member, is_new=False).finishing_upgrades.finish.called
+        finishes_upgrade = start(member, is_new=False).fences.finish_upgrade.called
         return {"finishes": finishes_upgrade, "shares": member.shares_backups(), "clock": member.find_clock_watch()}
 
     with member.monitoring(Settings()):

@@ -21,7 +21,6 @@ from store_manager.hosting.server import main as server
 from store_manager.hosting.system import version_switch
 from store_manager.maintenance.backups import fetching, files, restoring
 from store_manager.maintenance.cluster import replication
-from store_manager.services.system import upgrades
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -137,7 +136,6 @@ def test_a_restore_gets_the_backup_its_key_and_the_operator_s_choices(home, monk
     monkeypatch.setattr(files, "verify", Mock())
     monkeypatch.setattr(connections, "connect", Mock())
     monkeypatch.setattr(replication, "plan", lambda *_: [])
-    monkeypatch.setattr(upgrades, "list_unfinished", list)
     monkeypatch.setattr(version_switch, "restart_variables", {})
     (home / "key").write_text("secret")
 
