@@ -151,7 +151,6 @@ def create_app(
     sign_in.register(app)
     till_page.register(app)
     office_page.register(app)
-    spreadsheets.register(app)
     compression.install(app)
     if connects:
         connector.start()

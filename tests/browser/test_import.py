@@ -15,7 +15,7 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     known, same, new, file = site.product(name="Cup"), site.product(), unique_word(), tmp_path / f"{unique_word()}.csv"
     rows = [f"{known['sku']};<b>Mug</b>;4,35", f"{same['sku']};{same['name']};4,35", f"{new};Lampe;1 234,50 $;7"]
     file.write_text("\n".join(["Réf;Nom;Prix;Stock;Couleur", *rows, f"{unique_word()};Tasse;5 €"]), "cp1252")
-    page.open("/import", width=390)
+    page.open("/office#/import", width=390)
     send(page, file)
     page.see("The file is not in UTF-8, from line 1 on.", "macintosh: RÈf, Ä")
     page.check("import-encoding")
@@ -203,7 +203,7 @@ def test_an_export_has_all_parts_of_a_long_table(page, site, monkeypatch, tmp_pa
     whole = site.app.test_client().get("/users", headers={"Accept": "text/csv"}).data
     monkeypatch.setattr(tables, "MAX_PAGES", 1)
     monkeypatch.setattr(tables, "MAX_ENTRIES", min(whole.count(b"\n") // 3, 100))
-    page.open("/import", language="fr")
+    page.open("/office#/import", language="fr")
     page.see("Exporter")
     page.driver.execute_script("document.querySelector('.menu').remove()")  # it has a link of the same name
     assert save_file(page, tmp_path, "Clients").read_bytes() == whole

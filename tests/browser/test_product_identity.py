@@ -54,7 +54,7 @@ def test_an_import_offers_to_restore_an_archived_product(page, site, tmp_path):
     sled, file = site.product(8), tmp_path / "winter.csv"
     products.retire(UUID(sled["product_id"]), None)
     file.write_text(f"sku,name,price\n{sled['sku']},{sled['name']},12.00", "utf-8")
-    page.open("/import")
+    page.open("/office#/import")
     preview(page, file)
     page.see("is the archived product", "restored with its stock")
     page.click("Import these rows")

@@ -113,6 +113,5 @@ def list_debts() -> dict[UUID, Decimal]:
     debts = {}
     for card in account_listing.walk():
         long_reports.advance()
-        if isinstance(card, CustomerAccount):
-            debts[card.account_of] = card.debt
+        debts[card.account_of] = card.debt
     return debts

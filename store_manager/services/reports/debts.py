@@ -167,7 +167,7 @@ def read(currency: str, timezone: tzinfo, after: UUID | None = None, day: date |
     booked = read_booked(timezone, day)
     for card in account_listing.walk(after):
         after = card.card_id
-        if isinstance(card, CustomerAccount) and (card.debt or day):
+        if card.debt or day:
             history = _until(gift_cards.history(card.card_id), day, timezone)
             if open_items.sum_debt(history):
                 found.append(_describe(card, history, day, timezone))

@@ -84,21 +84,18 @@ def reserve(
     location: str = MAIN,
     *,
     found: Mapping[UUID, Product] | None = None,
-    is_sale: bool = False,
     allow_short: bool = False,
 ) -> list[ShortProduct]:
     """Reserve every product of an order; return the short ones. The caller then releases the other reservations.
 
     `made_by`, here and below, names the caller who gave the order the status that causes the change. It does not depend
     on the process that does it, so the movement of an order that a crash left to recovery has the right name as well.
-    `found` are the products if the caller has just read them. `is_sale` says that `take_sold` follows at once.
+    `found` are the products if the caller has just read them.
     Waits for every outcome. Raises the errors of the group commits, an unknown outcome first.
     """
     operations = _build_operations(order_id, Action.RESERVE, demand, made_by, allow_short=allow_short)
     if found is not None:
-        operations = {
-            key: replace(one, product=found.get(key), in_one_piece=is_sale) for key, one in operations.items()
-        }
+        operations = {key: replace(one, product=found.get(key)) for key, one in operations.items()}
     return _list_short(_run_operations(locate(operations, location)), demand)
 
 

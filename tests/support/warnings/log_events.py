@@ -40,7 +40,6 @@ def lose_database(*_, **__):
     "log access_keys_not_read: The access keys could not be read. No node responds.",
     "log recovery_put_off: The recovery of interrupted changes is put off. No node responds.",
     "log sales_sums_put_off: The sums of sales are put off. No node responds.",
-    "log words_not_copied: The search words of an older version could not be copied. No node responds.",
     "log journal_sums_put_off: The sums of the accounting journal are put off. No node responds.",
     "log renaming_put_off: The renaming of a supplier is put off. No node responds.",
     "log expiry_put_off: The removal of old addresses is put off. No node responds.",

@@ -51,7 +51,6 @@ PAGES = {
     "/counter/display",
     "/office",
     "/counter-worker.js",
-    "/import",
     "/static/<path:filename>",
     "/swaggerui/<path:filename>",
 }
