@@ -31,7 +31,7 @@ T = TypeVar("T")
 class PreparedChange(Generic[T]):
     """A change that has its plan, and lacks only its conditional `write`. That has a true result if it is applied."""
 
-    plan_id: UUID | None
+    plan_id: UUID
     listed: Change
     write: Callable[[], T]
     tidy_up: Callable[[], None] = lambda: None

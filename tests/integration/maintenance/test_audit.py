@@ -7,7 +7,6 @@ import os
 import subprocess
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
@@ -863,7 +862,7 @@ def test_a_listing_row_of_what_never_was_is_removed() -> None:
     )
     keys = {uuid4(): table for table in tables}
     for key, table in keys.items():
-        index_rows.add([table.row(listing_rows.ALL, key, clocks.now())])
+        index_rows.add([table.row("TOYS", key, clocks.now())])
     assert len(find_about(*keys, by=[Code.LISTING_DEAD])) == len(keys)
     is_mended(*keys, code=Code.LISTING_DEAD)
 
@@ -908,10 +907,10 @@ def test_words_that_a_crash_left_are_removed_once_they_are_old(monkeypatch: pyte
     is_mended(product.product_id, user.user_id, code=Code.WORD_DEAD)
 
 
-def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_store_sells_meanwhile(
+def test_what_an_older_release_wrote_is_found_after_the_migrations(
     database: Database, plants: Plants, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    name, new_name = shops.new_key(), shops.new_key()
+    name = shops.new_key()
     user, deleted = shops.new_user(name=name), shops.new_user(name=name)
     with monkeypatch.context() as older:  # which compared texts as they are written, and kept whom it refused
         older.setattr(products.PRODUCTS, "unique", (replace(products.PRODUCTS.unique[-1], normalize=str),))
@@ -924,13 +923,9 @@ def test_what_an_older_release_wrote_is_found_after_the_migration_though_the_sto
     erasures.erase(deleted.user_id, None)
     plants.run("TRUNCATE @search_terms")
     plants.run("DELETE FROM @schema_migrations WHERE book = 'store'")
-    with ThreadPoolExecutor(1) as pool:
-        selling = pool.submit(change_and_create, made, name, new_name)
-        sync(database, plants.settings)
-        made = selling.result()
-    found = {word: products.find_page(search=word, cursor=None, limit=100).items for word in (name, new_name)}
-    assert [len(some) for some in found.values()] == [10 - 1 - 3 + 3, 3]
-    assert {one.product_id for some in found.values() for one in some} == {one.product_id for one in made}
+    sync(database, plants.settings, options=SyncOptions(servers_stopped=True))
+    found = products.find_page(search=name, cursor=None, limit=100).items
+    assert {one.product_id for one in found} == {one.product_id for one in made}
     assert [one.user_id for one in users.find_page(search=name, cursor=None, limit=5).items] == [user.user_id]
     assert len(products.find_page(category="VELO D'ETE ", cursor=None, limit=100).items) == 10 - 1
     assert len(products.find_page(sku=made[0].sku.upper(), cursor=None, limit=100).items) == 1
@@ -959,12 +954,6 @@ def test_the_claim_and_the_category_row_of_a_text_as_it_was_typed_are_no_fault()
     listed = products.find_page(category="Toys", cursor=None, limit=9).items
     assert [one.product_id for one in listed] == [kept.product_id]
     assert find(Code.CLAIM_DEAD, Code.CLAIM_MISSING, Code.LISTING_DEAD, Code.LISTING_MISSING) == []
-
-
-def change_and_create(made: list[Product], name: str, new_name: str) -> list[Product]:
-    for product in made[:3]:
-        products.change(product.product_id, {"name": new_name}, None)
-    return made + [shops.new_product(name=name) for _ in range(3)]
 
 
 def test_a_claim_that_is_missing_is_taken_again(plants: Plants) -> None:
@@ -1040,6 +1029,8 @@ def test_what_was_left_half_made_is_finished_if_it_has_its_claim_and_refused_if_
 ) -> None:
     unclaimed, claimed = (f"{shops.new_key()}@example.ca" for _ in range(2))
     name = "email" if create is shops.new_user else "sku"
+    if name == "sku":  # the findings show its normalized form
+        unclaimed, claimed = unclaimed.upper(), claimed.upper()
     with crash_in(claim_rows, "acquire"):
         create(**{name: unclaimed})
     with crash_in(index_rows, "add"):
@@ -1054,7 +1045,7 @@ def test_what_was_left_half_made_is_finished_if_it_has_its_claim_and_refused_if_
 
 @pytest.mark.usefixtures("plants")
 def test_a_product_that_was_given_up_while_it_was_created_is_not_answered(monkeypatch: pytest.MonkeyPatch) -> None:
-    take, sku = claim_rows.acquire, shops.new_key()
+    take, sku = claim_rows.acquire, shops.new_key().upper()
 
     def sleep_first(*args: Any) -> bool:
         if args[1] == sku:

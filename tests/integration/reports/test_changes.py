@@ -13,7 +13,6 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import changes as change_rows
 from store_manager.dao import conditional
-from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.dao.listings import position_of
@@ -248,9 +247,7 @@ def test_a_change_that_a_crash_kept_off_the_list_comes_with_the_next_one_or_by_a
     assert len(listed(marie, by=name, kind="PRODUCT")) == 4
 
 
-def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
-    app: Flask, monkeypatch: pytest.MonkeyPatch, today
-) -> None:
+def test_a_busy_day_gets_partitions_of_its_own(app: Flask, monkeypatch: pytest.MonkeyPatch, today) -> None:
     [marie] = sign_in(app, name := uuid4().hex)
     monkeypatch.setattr(busy_days, "QUIET_CHANGES", 1)
     monkeypatch.setattr(busy_days, "_announced", StoreCache(set))
@@ -262,15 +259,10 @@ def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
             Change.objects.filter(scope=change_log.scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3])
         )
 
-    with monkeypatch.context() as upgrading:
-        upgrading.setattr(metadata_rows, "find", {metadata_rows.UPGRADE_BEGUN: "2026-12-25"}.get)
-        product_id = new_product(marie)
-        for _ in range(2):
-            place(marie, product_id)
-    assert count_by_month() == 2
-    for _ in range(3):
+    product_id = new_product(marie)
+    for _ in range(5):
         place(marie, product_id)
-    assert count_by_month() == 3
+    assert count_by_month() == 1
     assert listed(marie, by=name) == [
         *[("ORDER", "CONFIRMED", name), ("USER", "CREATED", name)] * 5,
         *[("STOCK", "COUNTED", name), ("PRODUCT", "CREATED", name)],
