@@ -923,6 +923,7 @@ def test_what_an_older_release_wrote_is_found_after_the_migrations(
     erasures.erase(deleted.user_id, None)
     plants.run("TRUNCATE @search_terms")
     plants.run("DELETE FROM @schema_migrations WHERE book = 'store'")
+    plants.run("TRUNCATE @schema_marks")  # a node that stays up has those of the last run
     sync(database, plants.settings, options=SyncOptions(servers_stopped=True))
     found = products.find_page(search=name, cursor=None, limit=100).items
     assert {one.product_id for one in found} == {one.product_id for one in made}
