@@ -1,7 +1,6 @@
-"""Fills a store through the API of a released commit, and prints each request with its response as JSON.
+"""Fills a store through the API of a release, and prints the addresses of its things with what they show, as JSON.
 
-It runs in that commit's checkout, so it imports only what all releases have. With the argument `shop`, it
-fills in what version 1.0.0 added, and prints the addresses of these things with what they show.
+It runs in that release's checkout, so it imports only what all releases from 1.0.0 on have.
 """
 
 import json
@@ -14,36 +13,6 @@ from store_manager.settings import load
 
 
 def fill(client):
-    sent = {}
-
-    def post(name, path, body=None):
-        request = {"path": path, "json": body, "headers": {"Idempotency-Key": name}}
-        response = client.post(**request)
-        assert response.status_code in (200, 201), response.text
-        sent[name] = {"request": request, "response": response.json}
-        return response.json
-
-    def order(name, *steps):
-        path = "/orders/" + post(name, "/orders", {"user_id": user_id, "items": [item | {"quantity": 3}]})["order_id"]
-        for step in steps:
-            assert client.post(f"{path}/{step}").status_code == 200
-        return path
-
-    item = {
-        "product_id": post("product", "/products", {"sku": "K-1", "name": "Kettle", "price": "10.00"})["product_id"]
-    }
-    user_id = post("customer", "/users", {"name": "Zoé", "email": "zoe@example.ca"})["user_id"]
-    post("count", "/stocks", item | {"quantity": 18})
-    post("delivery", f"/stocks/{item['product_id']}/adjustments", {"delta": 2, "reason": "RECEIVED"})
-    order("open")
-    order("paid", "payment")
-    fulfilled = order("fulfilled", "payment", "fulfilment")
-    if any(rule.rule.endswith("/returns") for rule in client.application.url_map.iter_rules()):
-        post("return", f"{fulfilled}/returns", {"items": [item | {"quantity": 1}]})
-    return sent
-
-
-def fill_shop(client):
     def call(verb, path, **body):
         data = json.dumps(body) if body else None  # the client would sort the options
         response = client.open(path, method=verb, data=data, content_type=data and "application/json")
@@ -81,6 +50,6 @@ if __name__ == "__main__":
     database = connect(settings)
     try:
         client = create_app(settings, database).test_client()
-        json.dump(fill_shop(client) if "shop" in sys.argv else fill(client), sys.stdout)
+        json.dump(fill(client), sys.stdout)
     finally:
         database.close()

@@ -74,6 +74,7 @@ def test_the_four_quarters_together_are_everything_and_each_has_the_founding_qua
         "cluster/test_healing": "def test_replicas_heal(): pass",
         "machines/test_growth": "def test_a_shop_grows(): pass",
         "browser/test_till": "@pytest.mark.quick\ndef test_quick(): pass",
+        "integration/test_old": "@pytest.mark.every_quarter\ndef test_oldest_store(): pass",
         "integration/test_cases": f"@pytest.mark.area('mail')\n{forty_tests.format('case')}",
         "integration/test_whole": forty_tests.format("whole"),
     }
@@ -81,7 +82,7 @@ def test_the_four_quarters_together_are_everything_and_each_has_the_founding_qua
     everything = toy_projects.run_pytest(tmp_path).passed
     runs = [toy_projects.run_pytest(tmp_path, f"--quarter={n}", f"--seed={n}").passed for n in (1, 2, 3, 4)]
 
-    repeated = Counter(nodes_fail=3, replicas_heal=3, a_shop_grows=3, quick=3)
+    repeated = Counter(nodes_fail=3, replicas_heal=3, a_shop_grows=3, quick=3, oldest_store=3)
     assert Counter(chain(*runs)) == Counter(everything) + repeated
     assert all(0 < sum(name.startswith("case") for name in run) < 20 for run in runs)
     assert sorted(sum(name.startswith("whole") for name in run) for run in runs) == [0, 0, 0, 40]

@@ -4,7 +4,7 @@ A test without a database is quick, unless it has the mark `slow`. Any other tes
 `quick`. The mark of a test counts before that of its file.
 
 All tests don't fit the budget of `.ci/run`. So the name of a slow test's file puts it into one of four quarters.
-A run with `--quarter` leaves out the other three, except for tests that have changed.
+A run with `--quarter` leaves out the other three, except for tests that have changed or have the mark `every_quarter`.
 """
 
 import random
@@ -39,6 +39,7 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: `make test` leaves it out, because it takes over a second")
     config.addinivalue_line("markers", "quick: `make test` runs it on Cassandra, because it shows the usual case")
+    config.addinivalue_line("markers", "every_quarter: CI always runs it, although its file is in one quarter")
     config.addinivalue_line("markers", "area(name): it tests this area, in a file that tests all areas")
     if config.option.since:
         config.stash[CHANGE] = areas.find_change(config.rootpath, config.option.since)
@@ -82,10 +83,14 @@ def is_concerned(item, config):
 
 def has_its_turn(item, config):
     """A test has changed if its file has, or the helpers of its mark `area`, among which are its cases."""
-    if config.option.quarter in (None, quarter_of(item)) or item.nodeid.startswith(IN_EVERY_QUARTER):
+    if config.option.quarter in (None, quarter_of(item)) or is_in_every_quarter(item):
         return True
     change = config.stash.get(CHANGE_OF_TESTS, None)
     return change is not None and (file_of(item) in change.paths or has_changed_area(item, change))
+
+
+def is_in_every_quarter(item):
+    return item.nodeid.startswith(IN_EVERY_QUARTER) or item.get_closest_marker("every_quarter") is not None
 
 
 def has_changed_area(item, change):

@@ -1,0 +1,98 @@
+"""Compares today's responses with those of a release. Fields may be added, and only the changelog excuses more."""
+
+import re
+from collections import defaultdict
+from dataclasses import dataclass
+from decimal import Decimal
+
+from tests.support.formats.releases import HISTORIES, is_at_least
+
+MISSING = "<missing>"
+
+
+@dataclass(frozen=True)
+class Change:
+    """A figure that a release has changed."""
+
+    release: str
+    places: str
+    """A pattern for an address, a space and the way to a field, such as `/orders?limit=100 .orders.3.total`."""
+    sentence: str
+    """The words of `CHANGELOG.md` that announce it."""
+
+
+CHANGES = (
+    Change(
+        "0.1.0",
+        r"/products\?(sku=abc|category=Twins) \.products\.added",
+        "SKUs, categories and e-mail addresses are equal if they differ only in letter case",
+    ),
+    Change(
+        "1.1.0",
+        r"/orders/reports/(highest-spenders|sales-by-day)\S+ \.(highest_spenders\.0|days\.1)\.orders",
+        "A return without an order no longer counts as an order.",
+    ),
+    Change(
+        "1.3.0",
+        r"/orders/\S+/receipt\S+ \.shop\.address",
+        "The shop's address and tax number are entered once, for receipts and invoices.",
+    ),
+    Change(
+        "1.4.0",
+        r"/stocks/reports/roll-forward\S+ \.(surpluses|revaluations)(_unknown_units)?",
+        "These amounts no longer count in the result, in `surpluses` or in `revaluations`.",
+    ),
+    Change(
+        "1.4.0",
+        r"/orders/reports/journal\S+include=stock \.(lines.*|balances\.stock_(surpluses|revaluations) .*)",
+        "The accountant's page, the roll-forward and the journal show them as [`initial_stock`]",
+    ),
+)
+
+UNANNOUNCED = (Change("0.1.0", r"/orders\?limit=100 \.orders\.added", sentence=""),)
+"""The changelog lacks this one: migration 0004 lists the rejected orders that a crash had kept out of the lists."""
+
+
+def list_differences(client, store, shown):
+    """Return each place whose value has changed without an excuse, with the release's value and today's."""
+    release = HISTORIES[store.name].release
+    excused = [change.places for change in CHANGES + UNANNOUNCED if not is_at_least(release, change.release)]
+    differences = []
+    for path, before in shown.items():
+        response = client.get(path)
+        now = response.json if response.is_json else response.data.decode()
+        differences += _compare(f"{path} ", before, now)
+        if path.endswith("include=stock"):  # where its lines are excused, most accounts must still agree
+            differences += _compare(f"{path} .balances", _sum_accounts(before), _sum_accounts(now))
+    return [found for found in differences if not any(re.fullmatch(places, found[0]) for places in excused)]
+
+
+def _sum_accounts(journal):
+    balances = defaultdict(Decimal)
+    for line in journal["lines"]:
+        balances[f"{line['account']} {line['date']}"] += Decimal(line["debit"]) - Decimal(line["credit"])
+    return balances
+
+
+def _select_known(before, now):
+    """Return today's items for all those that the release listed, if it has them. An item's first field is its id."""
+    id_name = next(iter(before[0]), "") if before and isinstance(before[0], dict) else ""
+    if not id_name.endswith("_id"):
+        return []
+    ids = [item[id_name] for item in before]
+    known = [item for item in now if item.get(id_name) in ids]
+    return known if len(known) == len(before) else []
+
+
+def _compare(place, before, now):
+    if isinstance(before, dict) and isinstance(now, dict):
+        for name, value in before.items():
+            yield from _compare(f"{place}.{name}", value, now.get(name, MISSING))
+    elif isinstance(before, list) and isinstance(now, list) and len(before) == len(now):
+        for index, pair in enumerate(zip(before, now, strict=True)):
+            yield from _compare(f"{place}.{index}", *pair)
+    elif isinstance(before, list) and isinstance(now, list) and (known := _select_known(before, now)):
+        yield f"{place}.added", MISSING, [item for item in now if item not in known]
+        yield from _compare(place, before, known)
+    elif before != now:
+        yield place, before, now
