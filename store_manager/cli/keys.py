@@ -18,6 +18,7 @@ from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.access import callers, first_key, leaks, roles, staff
 from store_manager.services.access import keys as access_keys
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
 
@@ -83,6 +84,7 @@ def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
     settings = load()
     name = _check(name, role, roles.of_keys(roles_of(settings)))
     with _connected(settings):
+        upgrades.require_servable()
         new = access_keys.create(name, role, days, _read_limit(named))
     click.echo(
         f"{name} has access as {_describe_access(new.key)} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True
@@ -108,6 +110,7 @@ def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
     if url is None and not (settings.is_local or settings.store_address):
         raise click.UsageError("Add --url and the address by which that device reaches the store")
     with _connected(settings):
+        upgrades.require_servable()
         new = access_keys.create_link(name, role, _read_limit(named), is_closed=bool(settings.store_address))
     address = access_keys.url_of(new, (url or settings.store_url).rstrip("/"))
     segno.make(address, error="l").terminal(out=sys.stderr, compact=True)

@@ -109,7 +109,7 @@ def show_plan(*, confirm: tuple[str, ...], directory: Path | None, as_json: bool
     1  a step needs a migration or is refused, or there was an error, which is one line on standard error
     2  wrong usage of the command
     """  # noqa: D301 - how click is told not to wrap these lines
-    with _connected() as (database, settings):
+    with _connected(with_models=True) as (database, settings):
         _warn_of_unlisted_models()
         planned = plan(database, settings)
         pending = migrations.find_pending(database, settings, directory, confirm)

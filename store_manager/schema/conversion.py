@@ -95,7 +95,8 @@ def _convert_products() -> None:
         for key in keys:
             _retry(former_products.copy_details, key)
         _retry(_complete_indexes, products.INDEXED, keys)
-        _retry(low_stock.fill_newer_lists, keys)
+        _retry(_complete_indexes, low_stock.INDEXED, keys)
+        _retry(low_stock.fill_newer_lists, keys)  # also for retired products that are short
 
 
 def _convert_customers() -> None:

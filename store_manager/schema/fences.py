@@ -10,8 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.schema import former_products, locks, own_tables
-from store_manager.schema.agreements import refresh_schema
+from store_manager.schema import locks, own_tables
 from store_manager.schema.packaged import RETIRED_TABLES
 from store_manager.schema.runner import StepRunner, SyncOptions
 from store_manager.schema.steps import Step
@@ -26,19 +25,19 @@ if TYPE_CHECKING:
 PURPOSE = "finishing the upgrade"
 """For what the lock is held, as others see it."""
 
-REMINDER = (
-    "The upgrade is not finished, so you can still roll back. Once all servers run this version, run "
-    "`store-manager audit --finish-upgrade`."
-)
+REMINDER = "The upgrade is not finished. Once all servers run this version, run `store-manager audit --finish-upgrade`."
 
 
 def fence_off(runner: StepRunner) -> None:
     """Drop the tables that only older releases use. Idempotent; raises as `StepRunner.run` does."""
-    refresh_schema(runner.database)
     keyspace = runner.settings.cassandra_keyspace
-    for table in sorted(RETIRED_TABLES.intersection(own_tables.list_tables(runner.database))):
+    for table in _list_retired(runner.database):
         cql = f"DROP TABLE IF EXISTS {keyspace}.{table}"
         runner.run(Step(f"drop table {table}", cql, "only older releases use it", destroys=f"table:{table}"))
+
+
+def _list_retired(database: Database) -> list[str]:
+    return sorted(RETIRED_TABLES.intersection(own_tables.list_tables(database)))
 
 
 def choose_finish_time(options: SyncOptions) -> datetime:
@@ -53,10 +52,9 @@ def finish_upgrade(database: Database, settings: Settings, options: SyncOptions 
     It needs every node. Raises SchemaBehind if the store has an older format, LockHeld, and as `fence_off` does.
     """
     upgrades.require_servable()
-    if upgrades.is_finished():
-        return
     options = options or SyncOptions()
-    with locks.hold(database, PURPOSE, lease_s=settings.schema_lease_s, wait_s=options.wait_s) as lease:
-        fence_off(StepRunner(database, settings, lease, options, lambda _progress: None))
-    former_products.delete_typed_forms()
-    upgrades.record_finish(choose_finish_time(options))
+    if _list_retired(database):  # also beside an open gate, if a restore has filled the tables of an older release
+        with locks.hold(database, PURPOSE, lease_s=settings.schema_lease_s, wait_s=options.wait_s) as lease:
+            fence_off(StepRunner(database, settings, lease, options, lambda _progress: None))
+    if not upgrades.is_finished():
+        upgrades.record_finish(choose_finish_time(options))

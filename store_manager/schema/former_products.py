@@ -70,11 +70,3 @@ def complete_indexes(found: Iterable[Product]) -> None:
             rows += products.INDEXED.rows_of(product, table)
     for _, own in groupby(index_rows.find_missing(rows), key=lambda row: row.key):
         indexed_resources.restore(list(own))
-
-
-def delete_typed_forms() -> None:
-    """Leave the claims and the category rows of a text as it was typed, because deleting them gains too little.
-
-    They are two among a product's dozens of rows, and do no harm. Every old backup brings them back, so the services
-    and the audit must accept them anyway.
-    """

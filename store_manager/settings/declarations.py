@@ -341,7 +341,7 @@ class Settings:
     )
     schema_behind: str = _declare(
         "wait",
-        "While tables or columns are missing, `wait` returns 503 until a sync, and `refuse` ends the service",
+        "While the store needs a `schema sync`, `wait` returns 503, and `refuse` ends the service",
         one_of("wait", "refuse"),
     )
     schema_lease_s: float = _declare(

@@ -15,7 +15,7 @@ from store_manager.hosting.system import background_tasks
 from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit import nightly
 from store_manager.maintenance.backups import marks
-from store_manager.services.system import alarms
+from store_manager.services.system import alarms, upgrades
 from store_manager.utils import journald
 from store_manager.utils.clock_records import to_moment
 
@@ -169,6 +169,7 @@ def _audit(settings: Settings, _report: Callable[[float], None], spans: list[tup
     os.nice(10)
     with closing(connections.connect(settings)) as database:
         database.prepare()
+        upgrades.require_servable()
         nightly.run(settings)
         marks.mark_kept(settings)
         for first_s, last_s in spans:

@@ -45,7 +45,9 @@ from store_manager.settings import Settings, load
 READY_TIMEOUT_S = 120
 PATHS = ("/readyz", "/counter", "/office", "/products", "/orders")
 
-THROUGH_1_5 = "git checkout -B shop && git branch -f 1.5 d3fcba5d && git branch -u 1.5 && make upgrade"
+THROUGH_1_5 = (
+    "git fetch origin && git checkout -B shop && git branch -f 1.5 d3fcba5d && git branch -u 1.5 && make upgrade"
+)
 """`make upgrade` takes the upstream of its branch. A machine that has joined may have a detached HEAD, and so none."""
 
 BEYOND_1_5 = "git branch -u origin/HEAD && make upgrade"

@@ -124,7 +124,9 @@ class StoreCopy:
 
         This comes last: if the gate is still closed now, the copy has read nothing that waits for it.
         """
-        if self._new_migrations and retry_until_response(upgrades.read):
+        if not self._new_migrations:
+            return
+        if retry_until_response(upgrades.read):
             self._writer.add("schema_migrations", (BOOK,), self._new_migrations)
             self._note_migrations(BOOK, self._new_migrations)
             for table in sorted(self._tables.keys() & NEW_INDEXES):

@@ -13,13 +13,15 @@ from store_manager import app, clocks
 from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import SchemaBehind
 from store_manager.maintenance.backups import files, restoring, saving
+from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.facts import CURRENCY
-from store_manager.schema import comparisons, conversion, fences, own_tables, syncs
+from store_manager.schema import comparisons, conversion, fences, own_tables, runner, syncs
 from store_manager.schema.agreements import refresh_schema
-from store_manager.schema.errors import MigrationFailed, ServersMustStop
+from store_manager.schema.errors import MigrationFailed, NodeAway, ServersMustStop
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
+from store_manager.services.purchasing import queries
 from store_manager.services.shop import currencies
 from store_manager.services.system import backup_records, past_upgrades, upgrades
 from store_manager.services.system.past_upgrades import PAST_UPGRADES, TO_1_1, TO_1_4, TO_1_5
@@ -64,7 +66,7 @@ def test_a_store_of_the_previous_release_is_synced_while_its_servers_run(databas
 
     result = syncs.sync(database, own)
 
-    assert (result.applied, result.steps, result.left) == ((upgrades.MIGRATION,), (), ())
+    assert (result.applied, result.left) == ((upgrades.MIGRATION,), ())
     assert comparisons.plan(database, own).is_in_line
     assert saving.list_unsaved(database) == []
     assert lets_older_servers_start(database)
@@ -77,6 +79,20 @@ def test_finishing_the_upgrade_fences_the_previous_release_off(database, own):
         fences.finish_upgrade(database, own)
         assert upgrades.read()
     assert not lets_older_servers_start(database)
+
+
+def test_the_gate_stays_closed_while_a_node_keeps_the_fence_from_being_built(database, own, monkeypatch):
+    monkeypatch.setattr(runner, "require_nodes", Mock(side_effect=NodeAway("No response")))
+    with unfinished_upgrade():
+        with pytest.raises(NodeAway):
+            fences.finish_upgrade(database, own)
+        assert not upgrades.read()
+
+
+def test_older_servers_are_also_fenced_off_where_a_restore_has_brought_an_open_gate(database, own):
+    fences.finish_upgrade(database, own)
+    assert not lets_older_servers_start(database)
+    assert not metadata_rows.find(upgrades.FINISHED_AT)
 
 
 def test_an_older_store_is_refused_before_anything_changes(database, own):
@@ -93,11 +109,15 @@ def test_an_older_store_is_refused_before_anything_changes(database, own):
     assert "--servers-stopped" in backups.run(own, "schema", "plan")
 
 
-@pytest.mark.parametrize("command", [["serve"], ["recover"], ["sample"], ["export", "products"], ["audit"]], ids=str)
+@pytest.mark.parametrize(
+    "command",
+    [["serve"], ["recover"], ["sample"], ["export", "products"], ["keys", "create", "a", "--role", "owner"], ["audit"]],
+    ids=lambda words: words[0],
+)
 @pytest.mark.usefixtures("database")
 def test_a_command_refuses_an_older_store_and_names_the_conversion(own, command):
     make_older(TO_1_5)
-    printed = backups.run(own, *command, status=3 if command == ["audit"] else 1)
+    printed = backups.run(replace(own, schema_behind="refuse"), *command, status=3 if command == ["audit"] else 1)
     assert "`store-manager schema sync --servers-stopped`" in printed
 
 
@@ -154,28 +174,29 @@ def test_what_older_servers_did_not_list_is_found_after_the_conversion(database,
     lamp, debtor = shop.product(1, supplier_sku="ZQ77"), shop.user()
     shop.send("PUT", f"/users/{debtor}/account", {"limit": "100.00"})
     items = [{"product_id": lamp, "quantity": 3}]
-    sale = {"items": items, "user_id": debtor, "payments": [{"method": "ACCOUNT"}], "allow_short": True}
+    sale = {"items": items, "user_id": debtor, "payments": [{"method": "STORE_ACCOUNT"}], "allow_short": True}
     shop.send("POST", "/sales", sale | {"note": "Abernathy"})
     supplier = shop.send("POST", "/suppliers", {"name": "Brie Ltd"})["supplier_id"]
-    shop.send("POST", "/purchase-orders", {"supplier_id": supplier, "items": items, "location": shop.other_location})
+    purchase = {"supplier_id": supplier, "items": [items[0] | {"unit_cost": 1}], "location": shop.other_location}
+    shop.send("POST", "/purchase-orders", purchase)
     paths = [
         "/products?search=zq77",
         "/orders?search=abernathy",
-        "/users?sort=highest_debt",
+        "/users/reports/debts",
         "/stocks/reports/low-stock?short=true",
-        f"/stocks/reports/low-stock?location={shop.other_location}",
-        f"/purchase-orders?location={shop.other_location}",
+        f"/stocks/reports/low-stock?counted=true&location={shop.other_location}",
     ]
     shown = {path: shop.send("GET", path) for path in paths}
     keyspaces.finish_background_work()
     lists = ["search_terms", "order_search_terms", "account_listing", "low_stock", "consignment_listing"]
     keyspaces.truncate(database, own.cassandra_keyspace, lists)
-    assert [path for path in paths if shop.send("GET", path) == shown[path]] == []
+    assert {path: shown[path] for path in paths if shop.send("GET", path) == shown[path]} == {}
     make_older()
 
     syncs.sync(database, own, options=STOPPED)
 
     assert {path: shop.send("GET", path) for path in paths} == shown
+    assert len(list(queries.list_open(PURCHASE_ORDER, shop.other_location))) == 1
 
 
 @pytest.mark.parametrize(("first", "currency"), [(TO_1_1, "EUR"), (TO_1_4, "CAD")], ids=["1.0.0", "1.3.0"])

@@ -16,7 +16,6 @@ from store_manager.database.context import statements
 from store_manager.database.stats import StatementStats
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, UpgradeUnfinished
 from store_manager.schema import fences
-from store_manager.schema.errors import NodeAway
 from store_manager.services.system import backup_records, past_upgrades, upgrades
 from store_manager.settings import to_environment
 from tests.support.database import keyspaces
@@ -81,14 +80,6 @@ def test_the_finish_has_one_time_and_leaves_those_of_past_upgrades_alone(databas
     fences.finish_upgrade(database, settings)
     assert metadata_rows.find(upgrades.FINISHED_AT) == finished_at >= booked_at.isoformat()
     assert not past_upgrades.TO_1_5.was_unfinished_at(booked_at)
-
-
-@pytest.mark.usefixtures("during_upgrade")
-def test_the_gate_stays_closed_until_the_older_servers_are_fenced_off(database, settings, monkeypatch):
-    monkeypatch.setattr(fences, "fence_off", Mock(side_effect=NodeAway("No response")))
-    with pytest.raises(NodeAway):
-        fences.finish_upgrade(database, settings)
-    assert not upgrades.read()
 
 
 @pytest.mark.usefixtures("during_upgrade")

@@ -166,7 +166,6 @@ def test_the_commands_for_an_older_shop_lead_to_the_named_commit_and_then_to_the
     named = subprocess.check_output(["git", "-C", "../origin", "rev-parse", "HEAD"], text=True).strip()
     publish("3")
     git("checkout", checkout)
-    git("fetch")  # as the refused upgrade has done
     versions = []
     for command in (trial_run.THROUGH_1_5, trial_run.THROUGH_1_5, trial_run.BEYOND_1_5):
         subprocess.run(["sh", "-c", command.replace("d3fcba5d", named).removesuffix("&& make upgrade")], check=True)
