@@ -32,6 +32,8 @@ def copy_details(product_id: UUID) -> None:
     """Write the details of a product from their JSON text to their columns, if the text is newer. Idempotent.
 
     The version stays, and is the condition of the write. So a copy that is applied late undoes no change.
+
+    Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
     for _ in conditional.attempts():
         product = product_rows.find(product_id)
@@ -62,7 +64,10 @@ def _decode(text: str) -> dict[str, Any]:
 
 
 def complete_indexes(found: Iterable[Product]) -> None:
-    """Write the index rows that these products lack because version 1.3.0 or older has written them. Idempotent."""
+    """Write the index rows that these products lack because version 1.3.0 or older has written them.
+
+    Consistency: the write level. Idempotent. Partitions: those of the rows.
+    """
     rows: list[index_rows.IndexRow] = []
     for product in filter(products.INDEXED.can_check, found):
         has_new_terms = product.options or product.supplier_sku

@@ -21,12 +21,15 @@ if TYPE_CHECKING:
 
 
 PACKAGE = Path(store_manager.__file__).parent
-DAOS = [*sorted((PACKAGE / "dao").glob("*.py")), PACKAGE / "schema" / "own_tables.py"]
+DAOS = [
+    *sorted((PACKAGE / "dao").glob("*.py")),
+    *(PACKAGE / "schema" / name for name in ("own_tables.py", "former_products.py")),
+]
 SENDING_MODULES = tuple(f"store_manager.database.{name}" for name in ("statements", "queries"))
 """Code that sends a statement imports from one of these modules."""
-SENDERS = {"dao", "database", "schema/own_tables.py", "schema/backfills.py"}
+SENDERS = {"dao", "database", "schema/own_tables.py", "schema/backfills.py", "schema/former_products.py"}
 """Where it may be: the DAOs have the store's statements, the others those on system tables, on the tables of the schema
-tools, and on any table that a migration names."""
+tools, on any table that a migration names, and on the old form of a product, which no service may touch."""
 QUERYSETS = {"objects", "if_not_exists", "if_exists", "iff", "allow_filtering"}
 SHORTCUTS = {"create", "get", "filter", "all", "ttl", "batch"}
 """Methods of a Model's class that start a queryset."""
