@@ -3,6 +3,7 @@
 import json
 from base64 import b64decode
 from contextlib import closing, contextmanager
+from dataclasses import replace
 from datetime import UTC, datetime
 from unittest.mock import patch
 
@@ -100,7 +101,8 @@ class Operator:
 @contextmanager
 def operating(cassandra):
     """Yield an operator whose keyspace does not exist yet, and drop the keyspace afterwards."""
-    settings = settings_for(cassandra, replicas=1)
+    # Each connection first reads the tables of all keyspaces, which takes long while other tests create theirs.
+    settings = replace(settings_for(cassandra, replicas=1), cassandra_connect_timeout_s=30)
     with closing(open_database(settings)) as database:
         database.cluster.schema_metadata_enabled = False  # the driver would read each new table twice
         try:
