@@ -28,6 +28,11 @@ CHANGES = (
         "SKUs, categories and e-mail addresses are equal if they differ only in letter case",
     ),
     Change(
+        "0.1.0",
+        r"/orders\?limit=100 \.orders\.added",
+        "`GET /orders` also lists the rejected orders that a crash had kept out of the list.",
+    ),
+    Change(
         "1.1.0",
         r"/orders/reports/(highest-spenders|sales-by-day)\S+ \.(highest_spenders\.0|days\.1)\.orders",
         "A return without an order no longer counts as an order.",
@@ -49,14 +54,11 @@ CHANGES = (
     ),
 )
 
-UNANNOUNCED = (Change("0.1.0", r"/orders\?limit=100 \.orders\.added", sentence=""),)
-"""The changelog lacks this one: migration 0004 lists the rejected orders that a crash had kept out of the lists."""
-
 
 def list_differences(client, store, shown):
     """Return each place whose value has changed without an excuse, with the release's value and today's."""
     release = HISTORIES[store.name].release
-    excused = [change.places for change in CHANGES + UNANNOUNCED if not is_at_least(release, change.release)]
+    excused = [change.places for change in CHANGES if not is_at_least(release, change.release)]
     differences = []
     for path, before in shown.items():
         response = client.get(path)
