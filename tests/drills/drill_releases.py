@@ -51,7 +51,7 @@ for finding in found:
 print(json.dumps([[finding.what for finding in findings] for findings in (found, find_wrong())]))
 database.close()
 """
-"""It prints what it finds before and after the repairs. The command would take each fresh difference for a request in flight."""
+"""It prints the findings before and after their repair. The command would take them for requests in flight."""
 
 
 def run_python(checkout, settings, code, *arguments, status=0):
