@@ -136,7 +136,8 @@ def create_app(
     app.config["MAX_CONTENT_LENGTH"] = settings.max_body_bytes
     access_keys = AccessKeys(is_open=settings.is_local)
     if database is None:
-        connector = DatabaseConnector(partial(connect, settings), partial(_check_data, settings, access_keys))
+        check = partial(_check_data, settings, access_keys)
+        connector = DatabaseConnector(partial(connect, settings), check, explain=upgrades.require_servable)
     else:
         connector = DatabaseConnector(lambda: database)
         access_keys.hold([])
@@ -183,9 +184,9 @@ def require_schema(settings: Settings) -> None:
     Returns normally if the database does not respond, because the service can wait for that.
     """
     with suppress(DatabaseUnavailable), closing(connect(settings)) as database:
-        database.prepare()
         backup_records.require_finished_restore()
         upgrades.require_servable()
+        database.prepare()
 
 
 def require_key(settings: Settings) -> None:

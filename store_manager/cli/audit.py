@@ -111,8 +111,8 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
         summary = _AuditSummary()
         if accept and not settings.store_address:
             raise click.UsageError("--accept ends an alarm, and only a shop of `setup` has alarms.")
-        database.prepare()
         upgrades.require_servable()
+        database.prepare()
         verdict = Verdict(settings)
         checks = audits.plan(GracePeriod.of(settings))
         with _progress_bars([check.name for check in checks]) as bars:
@@ -132,6 +132,8 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
         click.echo(json.dumps(summary.to_json(settings.cassandra_keyspace), indent=2))
     else:
         _print(summary, settings.cassandra_keyspace)
+        if finish_upgrade and not summary.unfinished_upgrades:
+            out.print("The upgrade is finished. Servers of older versions can't serve this store any more.")
     if advice:
         click.echo(advice, err=True)
     if summary.wrong and not accept:

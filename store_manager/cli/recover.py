@@ -23,8 +23,8 @@ def recover() -> None:
     logs.configure("WARNING", "console")
     settings = load()
     with closing(connections.connect(settings)) as database:
-        database.prepare()
         upgrades.require_servable()
+        database.prepare()
         limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
         left = 0
         for one in watermark.recover_and_advance(limits):

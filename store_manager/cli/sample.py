@@ -28,8 +28,8 @@ def sample(*, full: bool, chain: bool) -> None:
     logs.configure("WARNING", "console")
     settings = load()
     with closing(connections.connect(settings)) as database:
-        database.prepare()
         upgrades.require_servable()
+        database.prepare()
         currency_changes.prepare(settings)
         currency = regions.currency_of(settings)
         is_whole = full or chain

@@ -115,7 +115,7 @@ def show_plan(*, confirm: tuple[str, ...], directory: Path | None, as_json: bool
         pending = migrations.find_pending(database, settings, directory, confirm)
         planned = replace(planned, steps=advice.look_for_values(database, planned.steps))
         if conversion.is_needed(database):
-            planned = replace(planned, remarks=(*planned.remarks, conversion.TWO_WAYS))
+            planned = replace(planned, remarks=(*planned.remarks, conversion.advise(database)))
     if as_json:
         _print_json(settings, planned.steps, remarks=list(planned.remarks), pending=[one.name for one in pending])
     else:

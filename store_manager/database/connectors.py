@@ -26,12 +26,19 @@ log = structlog.get_logger(__name__)
 class DatabaseConnector:
     """Holds the database once `connect` has succeeded, the statements are prepared, and `check` has found no fault.
 
-    `check` raises SettingError if the settings do not fit the data.
+    `check` raises SettingError if the settings do not fit the data. If the keyspace lacks a table or a column,
+    `explain` may raise a SchemaBehind that says more.
     """
 
-    def __init__(self, connect: Callable[[], Database], check: Callable[[], None] = lambda: None) -> None:
+    def __init__(
+        self,
+        connect: Callable[[], Database],
+        check: Callable[[], None] = lambda: None,
+        explain: Callable[[], None] = lambda: None,
+    ) -> None:
         self._connect = connect
         self._check = check
+        self._explain = explain
         self._connected: Database | None = None
         self._ready: Database | None = None
         self._reason: DatabaseUnavailable | SchemaBehind = DatabaseUnavailable(
@@ -70,11 +77,18 @@ class DatabaseConnector:
                 log.exception("database_attempt_failed")
             pause_s = min(2 * pause_s, MAX_PAUSE_S)
 
+    def _prepare(self, database: Database) -> None:
+        try:
+            database.prepare()
+        except SchemaBehind:
+            self._explain()
+            raise
+
     def _try(self) -> bool:
         try:
             if self._connected is None:
                 self._connected = self._connect()
-            self._connected.prepare()
+            self._prepare(self._connected)
             self._check()
         except (DatabaseUnavailable, OutcomeUnknown, SchemaBehind) as error:  # `check` writes at the first start
             if str(error) != str(self._reason):  # log each reason once, not each attempt

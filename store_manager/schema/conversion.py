@@ -28,7 +28,7 @@ from store_manager.services.indexes import consignment_listings, indexed_resourc
 from store_manager.services.money import account_listing
 from store_manager.services.shop import currencies, shop
 from store_manager.services.shop.currencies import CurrencyState, State
-from store_manager.services.system import past_upgrades
+from store_manager.services.system import past_upgrades, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -37,10 +37,14 @@ if TYPE_CHECKING:
     from store_manager.schema.runner import StepRunner, SyncOptions
     from store_manager.services.indexes.indexed_resources import IndexedResource
 
-TWO_WAYS = (
+_TWO_WAYS = (
     "This store is older than version 1.5.0, or its upgrade to 1.5.0 is not finished. Its data can't be converted "
     "while a server runs. To keep selling, upgrade to 1.5.0 and finish that upgrade first. Or make a backup, stop "
     "every server, and run `store-manager schema sync --servers-stopped`. See docs/how-to/upgrade-an-older-version.md"
+)
+_INTERRUPTED = (
+    "The conversion of this store has begun, and no server can start until it has ended. If it was interrupted, run "
+    "`store-manager schema sync --servers-stopped` again"
 )
 
 _END_OF_FORMER_SEARCH = "words_finished"
@@ -61,7 +65,12 @@ def is_needed(database: Database) -> bool:
 def refuse_beside_servers(database: Database, options: SyncOptions) -> None:
     """Raise ServersMustStop if a sync with these options would convert a store that older servers may use."""
     if not (options.servers_stopped or options.restored_until) and is_needed(database):
-        raise ServersMustStop(f"Nothing was run. {TWO_WAYS}")
+        raise ServersMustStop(f"Nothing was run. {advise(database)}")
+
+
+def advise(database: Database) -> str:
+    """Return what an operator has to do with a store that needs the conversion."""
+    return _INTERRUPTED if upgrades.MIGRATION in own_tables.find_migrations(database) else _TWO_WAYS
 
 
 def convert(runner: StepRunner) -> None:

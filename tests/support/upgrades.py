@@ -12,6 +12,7 @@ from store_manager.services.shop import currencies
 from store_manager.services.system import past_upgrades, upgrades
 
 _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WHERE book = ? AND name = ?")
+_FORGET_MIGRATION = Statement("DELETE FROM {keyspace}.schema_migrations WHERE book = ? AND name = ?")
 
 
 @contextmanager
@@ -40,7 +41,7 @@ def make_older(first=past_upgrades.TO_1_1):
     """Make the keyspace in use a store that has not finished this past upgrade. This release has not synced it."""
     unfinished = past_upgrades.PAST_UPGRADES[past_upgrades.PAST_UPGRADES.index(first) :]
     _set_outcome(APPLIED, *(upgrade.migration for upgrade in unfinished))
-    _set_outcome(None, upgrades.MIGRATION)
+    get_session().execute(_FORGET_MIGRATION, [BOOK, upgrades.MIGRATION])
     _forget(upgrades.FINISHED_AT, upgrades.OLDEST_RELEASE, *(upgrade.fact for upgrade in unfinished))
 
 

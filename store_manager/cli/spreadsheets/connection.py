@@ -24,8 +24,8 @@ def connected(settings: Settings) -> Iterator[None]:
     """Connect to the database, and load the currency. Raises SchemaBehind for a store of another format."""
     logs.configure("WARNING", "console")
     with closing(connections.connect(settings)) as database:
-        database.prepare()
         upgrades.require_servable()
+        database.prepare()
         currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield

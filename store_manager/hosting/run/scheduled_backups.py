@@ -21,7 +21,8 @@ from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFa
 from store_manager.maintenance.backups.schedules import CHECK_EVERY_S, DURATIONS_PER_INTERVAL, Schedule
 from store_manager.maintenance.backups.targets import Target
 from store_manager.models import MODELS
-from store_manager.schema import comparisons, migrations, own_tables
+from store_manager.schema import comparisons, conversion, migrations, own_tables
+from store_manager.schema.runner import SyncOptions
 from store_manager.services.system import alarms, backup_records, upgrades
 from store_manager.utils import journald
 from store_manager.utils.progress import showing_rows
@@ -59,6 +60,7 @@ def save_before_upgrade(deployment: Deployment, settings: Settings, confirmed: t
     with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
         if own_tables.is_keyspace_empty(database):
             return
+        conversion.refuse_beside_servers(database, SyncOptions(servers_stopped=deployment.is_only_server()))
         if not saving.is_possible(database):
             journald.say("This store is too old for a backup, so it is upgraded without one.")
         elif _needs_upgrade(deployment, database, settings, confirmed):

@@ -11,7 +11,10 @@ import pytest
 
 from store_manager import app, clocks
 from store_manager.dao import metadata as metadata_rows
+from store_manager.database import connections
 from store_manager.errors import SchemaBehind
+from store_manager.hosting.run import scheduled_backups
+from store_manager.hosting.run.deployments import ExternalCluster
 from store_manager.maintenance.backups import files, restoring, saving
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.facts import CURRENCY
@@ -121,9 +124,18 @@ def test_a_command_refuses_an_older_store_and_names_the_conversion(own, command)
     assert "`store-manager schema sync --servers-stopped`" in printed
 
 
-def test_a_server_that_waits_for_the_schema_is_not_ready_with_an_older_store(database, own, monkeypatch):
+def test_run_refuses_an_older_cluster_before_it_makes_a_backup(database, own, monkeypatch):
     make_older(TO_1_5)
-    monkeypatch.setattr(app, "connect", lambda _: Mock(wraps=database))
+    monkeypatch.setattr(connections, "connect", lambda _: Mock(wraps=database, close=Mock(), **vars(database)))
+    monkeypatch.setattr(saving, "save", Mock(side_effect=AssertionError("it makes a backup")))
+    with pytest.raises(ServersMustStop):
+        scheduled_backups.save_before_upgrade(ExternalCluster(), own)
+
+
+@pytest.mark.parametrize("lack", [None, SchemaBehind("The keyspace lacks a table")], ids=["all tables", "old tables"])
+def test_a_server_that_waits_for_the_schema_is_not_ready_with_an_older_store(database, own, monkeypatch, lack):
+    make_older(TO_1_5)
+    monkeypatch.setattr(app, "connect", lambda _: Mock(wraps=database, prepare=Mock(side_effect=lack)))
     waiting = app.create_app(own, has_jobs=False)
     try:
         response = waiting.test_client().get("/readyz")
@@ -158,6 +170,8 @@ def test_an_interrupted_conversion_keeps_all_servers_out_and_is_repeated_whole(d
     assert not lets_older_servers_start(database)
     with pytest.raises(SchemaBehind):
         upgrades.require_servable()
+    with pytest.raises(ServersMustStop, match="If it was interrupted, run"):
+        syncs.sync(database, own)
     keyspaces.truncate(database, own.cassandra_keyspace, ["search_terms"])
 
     assert syncs.sync(database, own, options=STOPPED).applied == (upgrades.MIGRATION,)

@@ -97,7 +97,8 @@ def test_the_audit_tells_of_an_unfinished_upgrade_and_finishes_it(audit, request
     request.getfixturevalue("during_upgrade")
     assert "The upgrade is not finished" in audit()[1]
     assert json.loads(audit("--json")[1])["unfinished_upgrades"] == [upgrades.RELEASE]
-    assert "not finished" not in audit("--finish-upgrade")[1]
+    printed = audit("--finish-upgrade")[1]
+    assert ("The upgrade is finished" in printed, "not finished" in printed) == (True, False)
     assert upgrades.read()
     assert json.loads(audit("--json")[1])["unfinished_upgrades"] == []
 
