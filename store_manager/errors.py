@@ -337,12 +337,6 @@ class TooManyUnits(Conflict):
     code = "TOO_MANY_UNITS"
 
 
-class TooLateToCorrect(Conflict):
-    """A product has moved too often since its goods came, so a cost adjustment can't be propagated to them."""
-
-    code = "TOO_LATE_TO_CORRECT"
-
-
 class InsufficientBalance(Conflict):
     """A gift card, store credit or the drawer of a till holds less than the amount."""
 

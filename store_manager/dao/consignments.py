@@ -41,7 +41,7 @@ _LINE_COLUMNS = (
     *("product_id", "quantity", "unit_cost", "value", "sku", "name"),
     *("unit", "price_per", "pack_size", "supplier_sku"),
 )
-_FIND_SOURCE = prepare(_PARTITION.filter(step=0, line=0).only(["line", "source"]))
+_FIND_ROUTE = prepare(_PARTITION.filter(step=0, line=0).only(["line", "source", "closed_at", "updated_at"]))
 _INSERT = prepare(ConsignmentRow.objects.insert(*_OWN_COLUMNS))
 _SET_NOTE = prepare(_ROW.update(note=param()))
 _SET_LINE = prepare(_ROW.update(**params(*_LINE_COLUMNS)))
@@ -61,13 +61,12 @@ def find(consignment_id: UUID, *, serial: bool = False) -> Consignment | None:
     return Consignment(rows) if rows else None
 
 
-def is_transfer(consignment_id: UUID) -> bool:
-    """Tell whether there is a transfer with this id, without reading its lines.
+def find_route(consignment_id: UUID) -> ConsignmentRow | None:
+    """Return the head of a consignment with only its `source`, `closed_at` and `updated_at`, or None.
 
     Consistency: the read level. Idempotent. Partition: (consignment_id).
     """
-    head = _FIND_SOURCE.one(consignment_id=consignment_id)
-    return bool(head and head.source)
+    return _FIND_ROUTE.one(consignment_id=consignment_id)
 
 
 def find_many(consignment_ids: Iterable[UUID]) -> dict[UUID, Consignment]:

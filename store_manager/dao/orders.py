@@ -91,9 +91,6 @@ _SET_EDIT = prepare(OrderRow.objects.filter(order_id=param()).update(edit_id=par
 _SET_PROMISES = prepare(OrderRow.objects.filter(order_id=param()).update(promises=param()))
 """Likewise."""
 _SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
-_REPLACE_VALUES = prepare(
-    OrderRow.objects.filter(order_id=param()).iff(version=param(), stock_values=param()).update(stock_values=param())
-)
 _SETTLE_SALE = prepare(OrderRow.objects.filter(order_id=param()).timestamp(param()).update(settled=True))
 
 
@@ -441,25 +438,6 @@ def mark_settled(order: Order, values: Mapping[int, dict[UUID, Decimal]] | None 
         return _SETTLE.run(head, if_version=head.version)
 
     return conditional.apply(write, lambda: _is_settled(head.order_id))
-
-
-def replace_stock_values(order: Order, values: dict[int, dict[UUID, Decimal]]) -> bool:
-    """Replace the `stock_values`; return whether they and the version were as read. The version does not change.
-
-    Consistency: LWT. Safe to send again. Partition: (order_id).
-    """
-    head = order.head
-
-    def is_stored() -> bool:
-        present = find(head.order_id, serial=True)
-        return present is not None and present.head.stock_values == values
-
-    return conditional.apply(
-        lambda: _REPLACE_VALUES.run(
-            order_id=head.order_id, if_version=head.version, if_stock_values=head.stock_values, stock_values=values
-        ),
-        is_stored,
-    )
 
 
 def mark_sale_settled(order: Order) -> None:

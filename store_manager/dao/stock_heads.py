@@ -1,4 +1,4 @@
-"""The balances of all stocks, and the ids of all products, for reports that include retired products."""
+"""The ids of all products, for reports that include retired products."""
 
 from __future__ import annotations
 
@@ -7,26 +7,13 @@ from typing import TYPE_CHECKING
 from cassandra.cqlengine.connection import get_session
 
 from store_manager.database.statements import Statement
-from store_manager.models.stocks import Stock, StockId
 
 if TYPE_CHECKING:
     from uuid import UUID
 
-# CQL text, because cqlengine can't prepare a comparison of tokens. The balance is the first row of its partition.
-_HEADS = f"SELECT {Stock.cql_names()} FROM {{keyspace}}.stocks"
-_LIST_FIRST = Statement(f"{_HEADS} PER PARTITION LIMIT 1 LIMIT ?")
-_LIST_AFTER = Statement(f"{_HEADS} WHERE token(product_id) > token(?) PER PARTITION LIMIT 1 LIMIT ?")
+# CQL text, because cqlengine can't prepare a comparison of tokens.
 _FIRST_PRODUCTS = Statement("SELECT product_id FROM {keyspace}.products LIMIT ?")
 _PRODUCTS_AFTER = Statement("SELECT product_id FROM {keyspace}.products WHERE token(product_id) > token(?) LIMIT ?")
-
-
-def list_after(after: StockId | None, limit: int) -> list[Stock]:
-    """Return the balances that follow this stock in the order of their tokens.
-
-    Consistency: the read level. Idempotent. Partitions: up to `limit`.
-    """
-    statement, values = (_LIST_AFTER, [after, limit]) if after else (_LIST_FIRST, [limit])
-    return [Stock.from_row(row) for row in get_session().execute(statement, values, fetch_size=limit + 1)]
 
 
 def list_product_ids_after(after: UUID | None, limit: int) -> list[UUID]:

@@ -34,6 +34,7 @@ from store_manager.database.replicas import Replicas
 from store_manager.database.sessions import PreparingSession
 from store_manager.database.statements import STATEMENTS, Kind
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
+from store_manager.settings import in_use
 from store_manager.settings.replication import replication_warnings
 
 if TYPE_CHECKING:
@@ -185,6 +186,7 @@ def connect(settings: Settings, keyspace: str | None = None) -> Database:
         raise RuntimeError("This process is already connected to the database")
     database = open_database(settings, keyspace or settings.cassandra_keyspace)
     models.DEFAULT_KEYSPACE = database.keyspace
+    in_use.adopt(settings)
     connection.register_connection(_NAME, session=database.session, default=True)
     _log_state(database, settings)
     return database

@@ -18,7 +18,7 @@ from store_manager.models.order_money import EntryKind
 from store_manager.models.quotes import QuoteStatus
 from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.money import bookings, shifts
-from store_manager.services.reports.stock_books import ACCOUNT_OPENED, ESTIMATE, OFFSET
+from store_manager.services.reports.stock_entries import AVERAGED, CLOSED_MONTHS
 from store_manager.services.system import alarms
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ QUOTE_STATUS = declare("QuoteStatus", QuoteStatus)
 STEP_ACTION = declare("StepAction", consignments.StepAction)
 MOVEMENT_REASON = declare("MovementReason", _MOVEMENT_REASONS)
 ROLL_FORWARD_REASON = declare(
-    "RollForwardReason", (*_MOVEMENT_REASONS, *consignments.StepAction, ESTIMATE, OFFSET, ACCOUNT_OPENED)
+    "RollForwardReason", (*_MOVEMENT_REASONS, *consignments.StepAction, AVERAGED, CLOSED_MONTHS)
 )
 MAIL_STATUS = declare("MailStatus", mails.STATUSES)
 MAIL_KIND = declare(

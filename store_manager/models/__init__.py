@@ -32,6 +32,7 @@ from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, 
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
+from store_manager.models.month_closings import MonthClosing
 from store_manager.models.order_addresses import OrderAddress
 from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.orders import (
@@ -69,11 +70,14 @@ from store_manager.models.suppliers import Supplier, SupplierListing, SupplierMa
 from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import GroupMember, User, UserListing, UserListingDirectory
+from store_manager.models.valuations import ClosedStock, Valuation
 
 Order = OrderRow
 """The Model of the table `orders`. The services use `orders.Order` instead, which holds all rows of one order."""
 
 MODELS: tuple[type[StoreModel], ...] = (
+    MonthClosing,  # first, so that a backup has all that its closings have read
+    ClosedStock,
     Product,
     ProductListing,
     ProductListingDirectory,
@@ -84,6 +88,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     LowStock,
     ProductPhoto,
     FormerCost,
+    Valuation,
     Claim,
     Stock,
     StockOperation,
@@ -169,6 +174,7 @@ __all__ = [
     "CategoryName",
     "Change",
     "Claim",
+    "ClosedStock",
     "ConfirmedLayout",
     "ConsignmentListing",
     "ConsignmentListingDirectory",
@@ -190,6 +196,7 @@ __all__ = [
     "LowStock",
     "Mail",
     "MailListing",
+    "MonthClosing",
     "Order",
     "OrderAddress",
     "OrderIntent",
@@ -236,5 +243,6 @@ __all__ = [
     "UserListingDirectory",
     "UserOrderListing",
     "UserOrderListingDirectory",
+    "Valuation",
     "Webhook",
 ]

@@ -8,7 +8,7 @@ from store_manager.models.base import StoreModel
 
 
 class FormerCost(StoreModel):
-    """A product's `cost`, or else its `purchase_cost`, until a moment. Serves: estimates of a past stock.
+    """A product's `cost`, or else its `purchase_cost`, until a moment. Serves: the first cost of its stock.
 
     Plain writes, before the product changes. The row is also true if that change then fails.
 

@@ -1,4 +1,6 @@
-"""What the goods of an order were worth: the value that left the stock, and each return's share of it.
+"""The values that version 1.5.0 keeps in an order: what left the stock, and each return's share of it.
+
+Its audit compares them with the stocks and the sums of sales, so both follow them while its servers may run.
 
 A return takes its share of the earlier partial fulfilments, and of the final one only once those do not cover it.
 So what leaves the stock later never changes what a return has brought back.
@@ -127,7 +129,8 @@ def _value_at_line_costs(order: Order, returned: Handover) -> dict[UUID, Decimal
     pricings = {line.row.line: line.pricing for line in order.present_lines}
     found: dict[UUID, Decimal] = {}
     for item in returned.items:
-        if item.restock and (cost := pricings[item.line].cost) is not None:
+        if item.restock:
+            cost = pricings[item.line].cost or ZERO
             value = round_amount(Fraction(cost) * item.quantity / pricings[item.line].price_per, order.head.currency)
             found[item.product_id] = found.get(item.product_id, ZERO) + value
     return found

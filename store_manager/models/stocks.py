@@ -6,9 +6,12 @@ Three Models share the table `stocks`, because a conditional batch can only writ
 - `StockOperation`: a row for each reservation, by the id of its operation;
 - `StockMovement`: a row for each version, with what it changed.
 
-Invariant: `on_hand` is the sum of `delta` over all movements, `reserved` that of `reserved_delta`, and `value` that of
-`value_delta`. None is negative. One conditional batch on `version` changes them together. Old movements are moved to
-the ledger (`LedgerMovement`), and the operations that they ended are deleted.
+Invariant: `on_hand` is the sum of `delta` over all movements, and `reserved` that of `reserved_delta`. Neither is
+negative. One conditional batch on `version` changes them together. Old movements are moved to the ledger
+(`LedgerMovement`), and the operations that they ended are deleted.
+
+A movement stores what was paid or named, and no value: `services.valuation` derives the `value` and the `value_delta`
+that callers see. The columns of these names keep what version 1.5.0 has stored, and `value` is the sum of the other.
 
 A stock is short if orders have reserved more than is on hand, or if units were sold ahead (ADR 053).
 
@@ -18,7 +21,7 @@ The key column `product_id` holds a `StockId`, which is the product's id only at
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import TYPE_CHECKING, NamedTuple, NewType
+from typing import TYPE_CHECKING, NamedTuple, NewType, TypeAlias
 from uuid import UUID, uuid5
 
 from cassandra.cqlengine import columns
@@ -71,11 +74,11 @@ class Action(StrEnum):
     SEND = "SENT"
     RECEIVE = "ARRIVED"
     ADD_FREIGHT = "FREIGHT"
-    """Adds `value` for `quantity` units that came earlier, as far as that many are still on hand."""
+    """Adds to what earlier units cost."""
     CORRECT_COST = "COST"
-    """Does the same, and the value may be negative."""
+    """Does the same, and may also lower it."""
     RECOST = "RECOSTED"
-    """Books what a replay has found: its `undo` has the parts and the value."""
+    """Only in movements of versions 1.3.0 to 1.5.0, where it changed stored values."""
 
 
 class MovementReason(TextEnum):
@@ -111,9 +114,6 @@ RETURN_TTL_S = 60 * 24 * 3600
 
 LEDGER_SPAN = 10_000
 """How many versions one ledger partition covers."""
-
-SURPLUS_KEY = "surpluses"
-"""The key of the unconfirmed surplus in `Stock.flows`."""
 
 StockId = NewType("StockId", UUID)
 """The partition key of a stock and of its ledger."""
@@ -180,7 +180,9 @@ class Stock(StockPartition):
     """They may be more than are on hand. The API shows `reserved_on_hand`."""
     version = shown(columns.BigInt(), "Increases by one with every change", example=17, nullable=False)
     updated_at = shown(columns.DateTime(), "When it last changed, UTC", nullable=False)
-    value = shown(Cost(), "What the units on hand are worth at their average cost; null if unknown", example="700.00")
+    value = shown(
+        Cost(), "What the units on hand are worth at the product's cost of today; null if unknown", example="700.00"
+    )
     drained = hidden(columns.BigInt())
     """The movements up to this version have moved to the ledger. The later ones are still in this partition."""
     counted = hidden(columns.BigInt())
@@ -189,42 +191,22 @@ class Stock(StockPartition):
     A rejected sale that took its units before that count puts none back, because the count has seen the shelf.
     """
     missing = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
-    """The units that were lost or that a count did not find, and their value. If they turn up, they bring it back."""
+    """The units that were lost or that a count did not find, with the value that version 1.5.0 gave them."""
     sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
-    """The units that were sold although the stock did not have them, and their value.
+    """The units that were sold although the stock did not have them, with the value of version 1.5.0.
 
     They are taken off the next units that come, and a count ends them.
     """
-    flows: columns.Map[str, tuple[int, Decimal]] = hidden(
+    flows: columns.Map[str, tuple[int, Decimal | None]] = hidden(
         FrozenMap(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal()))
     )
-    """Two separate things, each as units and their value: `unconfirmed_surplus` and `reversible_recounts`.
-
-    They borrow this column from the movements, which share the table and keep their parts in it.
-    """
+    """What version 1.5.0 remembered of recent counts. The next change clears it."""
     lost_at = hidden(columns.DateTime())
-    """When goods were last written off, or turned up again. The report of write-offs skips a stock by it.
-
-    A loss that version 1.1.0 has booked is not in it.
-    """
+    """When goods were last written off, for servers of version 1.5.0."""
     branch = hidden(columns.Text())
     """The code of the location; null at the main location."""
     branch_product_id = hidden(columns.UUID())
     """The product; null at the main location, where the key is the product's id."""
-
-    @property
-    def unconfirmed_surplus(self) -> tuple[int, Decimal] | None:
-        """The extra units that counts have found and no later count has confirmed, and their value."""
-        surplus: tuple[int, Decimal] | None = self.flows.get(SURPLUS_KEY)
-        return surplus
-
-    @property
-    def reversible_recounts(self) -> dict[str, tuple[int, Decimal]]:
-        """What the latest counts and corrections have changed, so that the next one can take a mistake back.
-
-        A key has the position and the flow, as in `0 recounted_losses`. `services.stock.recounts` reads them.
-        """
-        return {key: change for key, change in self.flows.items() if key != SURPLUS_KEY}
 
     @property
     def place(self) -> StockPlace:
@@ -311,19 +293,15 @@ class MovementColumns(StoreModel):
     order_id = shown(columns.UUID(), "The order that changed the stock; null if none did, or version 0.1.0 wrote this")
     created_at = shown(columns.DateTime(), "When it happened, UTC", nullable=False)
     created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
-    value_delta = shown(Cost(), "What it added to the stock's value; null while that is unknown", example="-25.00")
-    opening_value = shown(
-        Cost(),
-        "The part of `value_delta` that gave the units already on hand their first value, or that an undo took back",
-        example="0.00",
+    value_delta = shown(
+        Cost(), "What was paid, or else its units at their day's cost; null if unknown", example="-25.00"
     )
-    correction_value = shown(
-        Cost(), "The part of `value_delta` that corrected the value of the units that stayed", example="0.00"
-    )
-    flows: columns.Map[str, tuple[int, Decimal]] = hidden(
+    opening_value = shown(Cost(), "Always null")
+    correction_value = shown(Cost(), "Always null")
+    flows: columns.Map[str, tuple[int, Decimal | None]] = hidden(
         FrozenMap(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal()))
     )
-    """Units and value by `services.stock.flows.Flow`, if the reason does not tell them."""
+    """Units by `services.stock.flows.Flow`, if the reason does not tell them, with the value of version 1.5.0."""
     consignment_id = shown(columns.UUID(), "The transfer or purchase order that changed the stock; null if none did")
     is_undo = hidden(columns.Boolean())
     """True for an undo, and false for any other CORRECTION. Older rows lack it, so ask `services.stock.flows.is_undo`.
@@ -338,6 +316,10 @@ class MovementColumns(StoreModel):
     """When an offline sale or a count happened, if before `created_at`. Declared after `value_delta`."""
     sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
     """What it adds to `Stock.sold_ahead`. Older rows lack it, so ask `services.stock.flows.sold_ahead_of`."""
+    amount = hidden(Cost())
+    """What the units cost, or the freight; negative for a credit. Null if nobody said. See `flows.paid_of`."""
+    cost_named = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
+    """So many units cost so much: from now on by a revaluation, or in the delivery that `late_costs` names."""
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost response, it tells whose batch was applied."""
 
@@ -349,15 +331,9 @@ class MovementColumns(StoreModel):
 
     @property
     def moved_value(self) -> Decimal | None:
-        """The value of the units that came in or left, never negative; None if it is unknown."""
+        """The value that version 1.5.0 gave the units that came in or left, never negative; None if it gave none."""
         delta: Decimal | None = self.value_delta
         return None if delta is None else abs(delta - (self.opening_value or 0) - (self.correction_value or 0))
-
-    @property
-    def leaves_known_value(self) -> bool:
-        """Whether the stock had a value afterwards. An undo that reverses the opening value leaves none."""
-        opening = self.opening_value
-        return self.value_delta is not None and bool(opening is None or (self.delta >= 0 and opening >= 0))
 
 
 class StockMovement(StockPartition, MovementColumns):
@@ -394,3 +370,7 @@ class LedgerMovement(MovementColumns):
         example=18,
     )
     operation_id = hidden(columns.UUID())
+
+
+Movement: TypeAlias = StockMovement | LedgerMovement
+"""A movement, wherever it is stored."""

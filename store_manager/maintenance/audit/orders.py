@@ -25,15 +25,13 @@ if TYPE_CHECKING:
 
 
 class OrderCheck(Check[Order, UUID]):
-    """Checks every order, and adds it to the `checksums`. It passes each sound one to `note`."""
+    """Checks every order, and adds it to the `checksums`."""
 
     name = "orders"
 
-    def __init__(
-        self, grace: GracePeriod, checksums: Sequence[Checksums] = (), note: Callable[[Order], object] | None = None
-    ) -> None:
+    def __init__(self, grace: GracePeriod, checksums: Sequence[Checksums] = ()) -> None:
         super().__init__(grace)
-        self._checksums, self._note, self._count = checksums, note, 0
+        self._checksums, self._count = checksums, 0
 
     def pages(self) -> Iterator[ScanPage[Order]]:
         """Yield the orders."""
@@ -47,8 +45,6 @@ class OrderCheck(Check[Order, UUID]):
             if order.head.settled and not any(find_missing_data(order)) and not any(find_wrong_money(order)):
                 for checksums in self._checksums:
                     checksums.add(order)
-                if self._note:
-                    self._note(order)
             else:
                 for checksums in self._checksums:
                     checksums.mark_suspect(order.head.order_id)

@@ -123,11 +123,12 @@ def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
                 item_where,
                 repair=repair,
             )
-        elif movement.delta != delta or (
-            (item.value and abs(item.value)) not in (None, movement.moved_value)
-            and (movement.moved_value is not None or delta > 0)
-        ):
-            text = f"{said}, but stock {stock_id} has changed by {movement.delta} units worth {movement.moved_value}"
+            continue
+        value = movement.moved_value if movement.amount is None else abs(movement.amount)
+        is_paid_for = step.row.action == StepAction.ARRIVAL and item.unit_cost is not None and delta > 0
+        has_other_value = (item.value and abs(item.value)) not in (None, value) and (value is not None or is_paid_for)
+        if movement.delta != delta or has_other_value:
+            text = f"{said}, but stock {stock_id} has changed by {movement.delta} units worth {value}"
             yield Finding(Code.CONSIGNMENT_MOVEMENT_WRONG, text, item_where)
 
 

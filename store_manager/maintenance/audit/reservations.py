@@ -80,7 +80,12 @@ class StockProofs:
 
     def subtract_operation(self, row: StockOperation) -> None:
         """Subtract an operation of an order, unless it has left nothing."""
-        if row.order_id and row.operation_state not in (OperationState.RELEASED, OperationState.VOID):
+        is_write_off = row.operation_state == OperationState.DONE and not row.held
+        if (
+            row.order_id
+            and not is_write_off
+            and row.operation_state not in (OperationState.RELEASED, OperationState.VOID)
+        ):
             self._checksums.subtract(row.order_id, (self._stock_id, row.operation_id, row.operation_state, row.held))
             if row.operation_state == OperationState.DONE:
                 self._returns.add(row.operation_id)

@@ -62,18 +62,17 @@ class AuditProgress:
 def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
     """Return the checks of one audit, in their order: later checks use the checksums that earlier ones have filled."""
     reservations, listed, bookings = ReservationCheck(grace), indexes.IndexChecksums(), BookingCheck(grace)
-    stock_books = StockBooksCheck(grace)
     return [
         HolderCheck(grace, PRODUCTS),
         HolderCheck(grace, USERS),
         ClaimCheck(grace),
         ConsignmentCheck(grace),
-        OrderCheck(grace, [reservations.checksums, listed, bookings.checksums], stock_books.margins.add),
-        StockCheck(grace, reservations.checksums, stock_books),
+        OrderCheck(grace, [reservations.checksums, listed, bookings.checksums]),
+        StockCheck(grace, reservations.checksums),
         reservations,
         *indexes.plan(grace, listed),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
-        stock_books,
+        StockBooksCheck(grace),
         SalesSumCheck(grace),
         bookings,
         CardCheck(grace),

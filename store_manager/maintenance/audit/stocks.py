@@ -22,7 +22,6 @@ from store_manager.maintenance.audit.findings import Check, Code, Finding, Grace
 from store_manager.maintenance.audit.purchasing import judge_stock_movements
 from store_manager.maintenance.audit.reservations import StockProofs
 from store_manager.maintenance.audit.shortages import SoldAhead
-from store_manager.maintenance.audit.stock_books import History, StockBooksCheck
 from store_manager.models.orders import OrderStatus
 from store_manager.models.stocks import (
     HEAD,
@@ -53,15 +52,13 @@ MAX_NAMED = 5
 
 
 class StockCheck(Check[Stock, UUID]):
-    """Checks every stock. It subtracts what it reads from the `checksums`, and passes it on to the `books`."""
+    """Checks every stock. It subtracts what it reads from the `checksums`."""
 
     name = "stocks"
 
-    def __init__(
-        self, grace: GracePeriod, checksums: Checksums | None = None, books: StockBooksCheck | None = None
-    ) -> None:
+    def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
         super().__init__(grace)
-        self._checksums, self._books = checksums, books
+        self._checksums = checksums
 
     def pages(self) -> Iterator[ScanPage[Stock]]:
         """Yield the balances."""
@@ -69,19 +66,15 @@ class StockCheck(Check[Stock, UUID]):
 
     def select_suspects(self, items: list[Stock]) -> Iterable[UUID]:
         """Return the stocks that seem wrong, or are too large to be read at once."""
-        sound = {
-            one.stock.stock_id: one for rows in scanned_rows.find_small_stocks(items) if (one := self._clear(*rows))
-        }
-        suspects = [one for one in items if one.stock_id not in sound]
-        if self._books:
-            self._books.note(list(sound.values()), suspects)
-        return [one.stock_id for one in suspects]
+        small = scanned_rows.find_small_stocks(items)
+        sound = {entries[0].stock_id for entries, ledger in small if self._clear(entries, ledger)}
+        return [one.stock_id for one in items if one.stock_id not in sound]
 
-    def _clear(self, entries: list[StockEntry], ledger: list[LedgerMovement]) -> History | None:
-        """Judge a stock's rows as an inspection does. If they are right, subtract them and return its history."""
+    def _clear(self, entries: list[StockEntry], ledger: list[LedgerMovement]) -> bool:
+        """Judge a stock's rows as an inspection does. If they are right, subtract them and return True."""
         stock_id, head = entries[0].stock_id, _find_head(entries[0])
         if head is None:
-            return None
+            return False
         rows: list[StockMovement | LedgerMovement] = [*(one for one in entries if one.kind == MOVEMENT), *ledger]
         rows = sorted((one for one in rows if 0 < one.sequence <= head.version), key=lambda one: -one.sequence)
         movements, operations = (
@@ -94,14 +87,14 @@ class StockCheck(Check[Stock, UUID]):
             or any(_check_movements(stock_id, head, movements))
             or any(self._check_reservations(stock_id, held))
         ):
-            return None
+            return False
         if self._checksums:
             proofs = StockProofs(self._checksums, stock_id)
             for operation in operations:
                 proofs.subtract_operation(operation)
             for movement in movements:
                 proofs.subtract_movement(movement, head.drained)
-        return History(entries[0], list({one.sequence: one for one in rows}.values()))
+        return True
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with a stock's balance, movements and operations."""
@@ -260,8 +253,6 @@ def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
     if min(head.reserved, head.on_hand) < 0:
         text = f"has {head.on_hand} on hand and {head.reserved} reserved"
         yield _finding(Code.STOCK_OUT_OF_BOUNDS, reading.stock_id, text)
-    if head.value and (head.value < 0 or not head.on_hand):
-        yield _finding(Code.VALUE_WRONG, reading.stock_id, f"has {head.on_hand} on hand and the value {head.value}")
     if head.branch and head.branch.stock_id != reading.stock_id:
         text = f"names product {head.branch.product_id} at {head.branch.location}, whose stock has another id"
         yield _finding(Code.STOCK_HEADLESS, reading.stock_id, text)

@@ -21,7 +21,6 @@ from uuid import UUID
 
 from store_manager.dao.conditional import retry_until_response
 from store_manager.maintenance.audit.claims import PRODUCTS, USERS
-from store_manager.maintenance.backups.cost_adjustments import RecentAdjustments
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.maintenance.backups.purchasing import CopiedConsignments
 from store_manager.maintenance.backups.tables import NEW_INDEXES, NEW_MIGRATIONS
@@ -86,7 +85,6 @@ class StoreCopy:
         self._stale_cards: set[UUID] = set()
         self._new_migrations: list[RowCopy] = []
         self._consignments = CopiedConsignments(self._is_recent)
-        self._adjustments = RecentAdjustments(tables)
         self._observers: dict[str, Callable[[Any, list[RowCopy]], None]] = {
             "schema_migrations": self._note_migrations,
             "shifts": self._note_shift,
@@ -226,9 +224,6 @@ class StoreCopy:
                 self._copy_stock(stock_id)
             for stock_id in self._consignments.find_stale_stocks(lambda key: self._stocks[key].version):
                 self._copy_stock(stock_id)
-            for stock_id, corrected in self._adjustments.find_stale(lambda key: self._stocks[key].version).items():
-                self._copy_stock(stock_id)
-                self._stale_orders |= corrected
             if not (tills or self._stale_cards or self._stale_orders or self._consignments.stale):
                 return
         raise BackupFailed("The copy did not catch up with the store. Run `store-manager audit`, then try again")

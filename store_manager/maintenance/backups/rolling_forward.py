@@ -38,7 +38,8 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
     """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
     recent = sorted(filter(None, map(order_rows.find, order_ids)), key=attrgetter("head.created_at"))
     decided = [order for order in recent if order.head.status != OrderStatus.PENDING]
-    for order in _apply_to_stocks(decided):
+    _apply_to_stocks(decided)
+    for order in decided:
         _apply_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)
     books = [one for order in decided for one in effects.books_of(order)]
@@ -50,19 +51,13 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
             crash_recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
 
 
-def _apply_to_stocks(oldest_first: list[Order]) -> list[Order]:
-    """Take the units of these orders, and return the orders with the values that have left the stocks.
-
-    A stock may lack a delivery that changed its cost. The order then gets the stock's value, so that the books agree.
-    """
-    by_stock, taken = defaultdict(list), defaultdict(list)
+def _apply_to_stocks(oldest_first: list[Order]) -> None:
+    by_stock = defaultdict(list)
     for order in oldest_first:
         for product_id in order.stock_demand:
             by_stock[StockPlace(product_id, order.location)].append(order)
     for place, of_stock in by_stock.items():
-        for one in stock_replay.apply_orders(place, of_stock).values:
-            taken[one.order_id].append(one)
-    return [stock_replay.store_values(order, taken[order.head.order_id]) for order in oldest_first]
+        stock_replay.apply_orders(place, of_stock)
 
 
 def _apply_returns_and_cards(order: Order) -> None:

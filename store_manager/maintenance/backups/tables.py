@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.dao.table_copies import TableCopier
-from store_manager.models import MODELS, BackupChain, Lease, PlannedChange, Repair
+from store_manager.models import MODELS, BackupChain, Lease, PlannedChange, Repair, Valuation
 from store_manager.schema.own_tables import SchemaMigration
 from store_manager.schema.packaged import PACKAGED, RETIRED_TABLES
 from store_manager.schema.tables import declared_tables
@@ -21,8 +21,8 @@ SUMS = frozenset({"sales_sums", "large_sales_sums", "location_sums", "journal_su
 MAINTENANCE = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrations"}
 """The tables that have rows even in a store that nobody has used."""
 
-LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange)
-"""These describe the cluster, its servers and their running calls, not the store."""
+LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange, Valuation)
+"""These describe the cluster, its servers and their running calls, or are made again from the restored stocks."""
 
 NEW_MIGRATIONS = frozenset(PACKAGED[PACKAGED.index(upgrades.MIGRATION) :])
 NEW_INDEXES: frozenset[str] = frozenset()

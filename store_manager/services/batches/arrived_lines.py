@@ -24,9 +24,9 @@ from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.batches.resources import changed_since_error
 from store_manager.services.catalogue import products
 from store_manager.services.purchasing import cost_corrections, purchases, settling
-from store_manager.services.stock import balances, cost_adjustments
+from store_manager.services.stock import balances, late_costs
 from store_manager.services.stock.flows import undo_id_of
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -164,7 +164,7 @@ class ArrivedKind(Kind):
     def undo(self, batch: Batch, line: Line) -> str:
         """Give the delivery its former cost, unless somebody has given it another one since."""
         receipt, before = Receipts().find(line), line.before or {}
-        if None in before.values():
+        if receipt.item and None in before.values():
             raise Conflict("These units had no cost before; the new one stays.")
         present = _describe(line, receipt, products.get(line.planned_id))
         if not (_is_same(present, before) or _is_same(present, line.after or {})):
@@ -203,7 +203,7 @@ def _correct_arrivals(lines: list[Line], note: str | None, *, is_undo: bool = Fa
 def _describe(line: Line, receipt: Receipt, product: Product) -> dict[str, Any]:
     if receipt.item:
         return {"cost": receipt.item.unit_cost}
-    value = (cost_adjustments.find_delivered(balances.get(*_place_of(line)), receipt.movement) or Lot()).value
+    value = late_costs.read_paid(balances.get(*_place_of(line)), receipt.movement)
     return {"cost": value and round_to_step(value * product.price_per / receipt.units, COST_STEP), "value": value}
 
 
@@ -214,7 +214,7 @@ def _plan(line: Line, product: Product, receipt: Receipt) -> None:
     if value is None or billing.unit_cost is not None or billing.delta != receipt.units:
         needs = f"needs a `value` in place of `unit_cost`, and the {receipt.units} units that arrived as `delta`"
         raise field_error(ARRIVED_AS, needs)
-    cost_adjustments.require_within_bound(product.product_id, receipt.movement.created_at)
+    upgrades.require_finished("Correcting a cost")
     line.before = _describe(line, receipt, product)
     line.after = {ARRIVED_AS: str(receipt.movement.movement_id)}
     if receipt.order and receipt.item:
@@ -247,4 +247,4 @@ def _correct(line: Line, receipt: Receipt, right: dict[str, Any], note: str | No
         costs = {line.planned_id: right["cost"]}
         cost_corrections.correct_costs(receipt.movement.consignment_id, costs, step=receipt.item.step, note=note)
     else:
-        cost_adjustments.correct_delivery(_place_of(line), receipt.movement, right["value"])
+        late_costs.correct_delivery(_place_of(line), receipt.movement, right["value"])

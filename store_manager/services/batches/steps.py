@@ -8,7 +8,6 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, KeySpent, OutcomeUnknown, SchemaBehind, StoreError
 from store_manager.models.batches import LineOutcome
 from store_manager.services.requests import outcomes
-from store_manager.services.stock import cost_adjustments
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -58,7 +57,7 @@ def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> st
     line.problem = None
     try:
         if not is_blocked and context.require_time() >= MIN_LINE_S:
-            with outcomes.deciding(), cost_adjustments.propagating_late_costs():
+            with outcomes.deciding():
                 return act(line)
     except StoreError as error:
         line.note_error(error)

@@ -36,7 +36,7 @@ from store_manager.services.batches.kinds import Batch, Kind, find_products, ref
 from store_manager.services.catalogue import products
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, cost_adjustments, moving_average, shortages, undoing
+from store_manager.services.stock import balances, shortages
 from store_manager.services.stock.balances import Adjustment, UnitsChange
 from store_manager.services.stock.flows import (
     UNDO_REASON,
@@ -46,7 +46,9 @@ from store_manager.services.stock.flows import (
     undo_id_of,
     without_undone,
 )
+from store_manager.services.stock.lots import at_unit_cost
 from store_manager.services.stock.operations import Operation
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -295,7 +297,7 @@ def _build_adjustment(product_id: UUID, adjustment: Adjustment, operation_id: UU
     operation = Operation(Action.ADJUST, operation_id, adjustment.delta, reason=adjustment.reason)
     is_removed_by_correction = adjustment.delta < 0 and adjustment.reason == MovementReason.CORRECTION
     if is_removed_by_correction and adjustment.unit_cost is not None:
-        value = moving_average.at_unit_cost(products.get(product_id), -adjustment.delta, adjustment.unit_cost)
+        value = at_unit_cost(products.get(product_id), -adjustment.delta, adjustment.unit_cost)
         return replace(operation, value=value, flow=Flow.SUPPLIER_RETURNS)
     operation = replace(operation, unit_cost=adjustment.unit_cost)
     balances.require_valid(operation)
@@ -359,7 +361,7 @@ def _sum_units_moved(later: Sequence[MovementColumns], counted_at: datetime) -> 
         is_put_back = movement.reason == Action.RELEASE and movement.order_id not in sold_ids
         is_earlier_sale = movement.order_id in earlier_ids and movement.reason != Action.RETURN
         if not (movement.reason == Action.COUNT or is_put_back or is_earlier_sale):
-            units += movement.delta - sold_ahead_of(movement).units
+            units += movement.delta - sold_ahead_of(movement)
     return units
 
 
@@ -400,7 +402,7 @@ def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
         if isinstance(planned, _NoUndo):
             return planned is _NoUndo.ALREADY_UNDONE
         with suppress(VersionStale):
-            undoing.book(_place_of(line), planned)
+            balances.change_units(line.planned_id, planned, line.location)
             return True
     raise _contended_error()
 
@@ -417,11 +419,11 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     the stock was counted later, and that count was not undone        Conflict
     the line is a count on which a later movement relies              Conflict
     the line removed units, and the batch as a whole can't be undone  Conflict
-    the line added units too long ago to replay their cost            TooLateToCorrect
+    the line is a delivery, and the upgrade is not finished           UpgradeUnfinished
     otherwise                                                         an adjustment by the opposite units
 
-    For example, a line added 10 units to a stock of 5, and 3 were sold since. The undo is an adjustment by -10 at the
-    value that those units came with, and it leaves 2. Had somebody counted the stock after the line, that count would
+    For example, a line added 10 units to a stock of 5, and 3 were sold since. The undo is an adjustment by -10,
+    and it leaves 2. Had somebody counted the stock after the line, that count would
     stand, and the undo would raise `Conflict`.
     """
     stock = balances.find(line.planned_id, line.location, serial=True)
@@ -431,7 +433,6 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     movement_id = _movement_id_of(batch, line)
     former_undo_id = batch.operation_id_of(line, UNDO_REASON)  # the id of an undo that version 0.1.0 has stored
     earlier_undo = _find_movement(movements, undo_id_of(movement_id), former_undo_id)
-    cost_adjustments.propagate(stock.place, earlier_undo)  # a crash may have interrupted that undo
     original = _find_movement(movements, movement_id) if earlier_undo is None else None
     if must_be_unused:
         _require_unused(stock, movements, own_units=original.delta if original else 0)
@@ -442,11 +443,12 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     locations.resolve(line.location)
     _require_not_superseded(original, movements)
     own_ids = _list_movement_ids(batch, line)
-    settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
+    settled = shortages.count_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
     if original.delta < 0:
         _require_units_for_whole_batch(stock, movements, own_ids, settled)
-    original = undoing.with_late_costs(stock, original, movements)
-    return _with_undo_value(stock, _build_opposite(batch, stock, original, settled), original)
+    elif original.reason == MovementReason.RECEIVED:
+        upgrades.require_finished("Undoing a delivery")
+    return _build_opposite(batch, stock, original, settled)
 
 
 def _find_movement(
@@ -498,7 +500,7 @@ def _require_nothing_counted_off(count: MovementColumns, later: Sequence[StockMo
 
 
 def _require_units_for_whole_batch(
-    stock: Stock, movements: Sequence[MovementColumns], own_ids: set[UUID], settled: shortages.Settled
+    stock: Stock, movements: Sequence[MovementColumns], own_ids: set[UUID], settled: int
 ) -> None:
     """Raise `Conflict` unless the stock can give back all that the batch's lines of its product have added together.
 
@@ -506,11 +508,11 @@ def _require_units_for_whole_batch(
     are fewer than the 6 that came. Undoing only the removal would leave 9, and the 10 could still not be taken out.
     """
     added = sum(movement.delta for movement in without_undone(movements) if movement.movement_id in own_ids)
-    if stock.available + settled.units < added:
+    if stock.available + settled < added:
         raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
 
 
-def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settled: shortages.Settled) -> Operation:
+def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settled: int) -> Operation:
     """Return the adjustment that reverses a movement. It may bring back the shortage that the batch has `settled`."""
     is_supplier_return = Flow.SUPPLIER_RETURNS in original.flows
     return Operation(
@@ -520,24 +522,13 @@ def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settl
         reason=UNDO_REASON,
         note=batch.describe_undo(),
         expected_version=stock.version,
-        value=original.moved_value,
         digest=batch.head.request_digest,
         flow=Flow.SUPPLIER_RETURNS if is_supplier_return else flow_of(original.reason, original.delta),
         is_undo=True,
         happened_at=original.happened_at,
-        max_short=settled.units,
-        settled=settled.sold_ahead,
-        sold_ahead=sold_ahead_of(original).negated(),
+        max_short=settled,
+        sold_ahead=-sold_ahead_of(original),
     )
-
-
-def _with_undo_value(stock: Stock, opposite: Operation, original: MovementColumns) -> Operation:
-    """Add to an undo what it does to the value of its stock. Raises if added units are too old to be replayed."""
-    if original.delta > 0:
-        cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
-        if original.moved_value is None:  # units of an unknown value have no flows to reverse
-            return opposite
-    return undoing.plan_reversal(stock, opposite, original)
 
 
 def _contended_error() -> Contended:

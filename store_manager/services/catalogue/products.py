@@ -12,7 +12,7 @@ from store_manager.dao import indexes as index_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
-from store_manager.dao import stocks as stock_rows
+from store_manager.dao import valuations as valuation_rows
 from store_manager.errors import (
     BarcodeTaken,
     Conflict,
@@ -26,12 +26,9 @@ from store_manager.errors import (
 from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, VARIANT, ResourceState
 from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
-from store_manager.models.intents import Scope
 from store_manager.models.products import Product
-from store_manager.models.stocks import stock_id_of
+from store_manager.models.valuations import PRODUCT_SOURCE
 from store_manager.services.catalogue import former_skus, low_stock, ordered_products, packs, rules, sample_products
-from store_manager.services.documents import follow_ups
-from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
@@ -165,8 +162,7 @@ class _Products(UniqueResource[Product]):
                 former_cost_rows.insert(
                     FormerCost(product_id=row.product_id, held_until=clocks.now(), cost=row.estimated_cost)
                 )
-            if row.estimated_cost is None:
-                _intend_first_values(row.product_id)
+                valuation_rows.note_change([row.product_id], PRODUCT_SOURCE, row.version + 1)
         return super().prepare_update(row, values | self._prepare_former_skus(row, row.replace(**values)))
 
     def _prepare_former_skus(self, before: Product, after: Product, /) -> dict[str, Any]:
@@ -182,16 +178,6 @@ class _UnusedProducts(_Products):
 
 PRODUCTS = _Products()
 _UNUSED_PRODUCTS = _UnusedProducts()
-
-
-def _intend_first_values(product_id: UUID) -> None:
-    """Have a product's first cost brought to those of its stocks from which units without a value may have left."""
-    stocks = stock_rows.find_many(stock_id_of(product_id, one.location) for one in shop.current().all_locations)
-    for stock in stocks.values():
-        if stock.value is None and stock.version > 1:
-            intent = Intent(Scope.UNDOING, stock.stock_id, clocks.now())
-            intent.write()
-            follow_ups.note(intent)
 
 
 def scope_of_category(category: str) -> str:

@@ -7,6 +7,7 @@ stock forgets ended reservations. So settling never repeats an earlier move, and
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, TypeAlias
 
@@ -82,6 +83,7 @@ class Move:
                 return reservations.hand_over(order_id, replace(self.handover, items=items), self.units, location)
             values = value_return(self.order, self.handover)
             reservations.return_items(order_id, replace(self.handover, items=items), location, values)
+            reservations.write_off_returned(order_id, self.handover, _count_written_off(self.order, self.handover))
         elif self.action is Action.RELEASE:
             reservations.release(order_id, self.units, self.by, location)
         elif self.action is Action.PUT_BACK:
@@ -91,6 +93,15 @@ class Move:
         else:
             return reservations.fulfil(order_id, self.units, self.by, location, self.order.sold_offline_at)
         return {}
+
+
+def _count_written_off(order: Order, returned: Handover) -> Counter[UUID]:
+    """Return the units of a return that did not go back into their stock."""
+    units: Counter[UUID] = Counter()
+    for item in returned.items:
+        if not item.restock and item.product_id in order.stock_demand:
+            units[item.product_id] += item.quantity
+    return units
 
 
 @dataclass(frozen=True)

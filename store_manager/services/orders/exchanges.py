@@ -33,7 +33,6 @@ from store_manager.services.orders import (
     placing,
     promotion_lines,
     refunds,
-    return_costs,
     sales,
     settling,
 )
@@ -236,7 +235,6 @@ def return_without_order(
 
     def make_draft(order_id: UUID, at: datetime) -> Draft:
         priced, found = price(order_id, at)
-        priced = return_costs.at_average(priced)
         stamp = payment_entries.make_stamp(at, till)
         items = tuple(
             HandoverItem(

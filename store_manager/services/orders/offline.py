@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
-from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import Entry, EntryKind, Flag, FlagKind
 from store_manager.models.orders import CARD_NOT_LOADED
@@ -34,10 +33,8 @@ from store_manager.services.orders import (
     store_credit,
     unpaid_loads,
 )
-from store_manager.services.purchasing import queries
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances, reservations
-from store_manager.services.stock.moving_average import Lot
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -47,7 +44,6 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.orders import Order
-    from store_manager.models.stocks import Stock
 
 MAX_AGE = journal.MAX_LATENESS
 MAX_AHEAD = timedelta(minutes=5)
@@ -408,8 +404,8 @@ def complete(order: Order) -> Order | None:
     """Reserve the units of a PENDING offline sale and decide it. Return None if another call has changed it first."""
     head, terms = order.head, order.terms
     heads = balances.find_many(order.stock_demand, order.location)
-    counted, ordered = reservations.find_counted(heads, head.created_at), _find_ordered(order, heads)
-    found = reservations.reserve_sold(order, order.stock_demand, counted, ordered)
+    counted = reservations.find_counted(heads, head.created_at)
+    found = reservations.reserve_sold(order, order.stock_demand, counted)
     flags, payments, demand = list(terms.flags), list[Entry](), order.demand
     for row in order.lines:
         if missing := found.pop(row.product_id, 0):
@@ -425,19 +421,6 @@ def complete(order: Order) -> Order | None:
     order_listings.add(order)
     sales_sums.note_change(head.created_at)
     return order_rows.complete_sale(order, payments, replace(terms, flags=tuple(flags)), at=clocks.now())
-
-
-def _find_ordered(order: Order, heads: dict[UUID, Stock]) -> dict[UUID, Lot]:
-    """Return what is on order of the products that have neither units nor any cost: their delivery may be unbooked."""
-    uncosted = {line.row.product_id for line in order.present_lines if line.pricing.cost is None}
-    stocked = {key for key, stock in heads.items() if stock.on_hand or stock.value is not None}
-    wanted = (uncosted & order.stock_demand.keys()) - stocked
-    return {
-        key: Lot(line.row.quantity, line.row.value)
-        for one in (queries.list_open(PURCHASE_ORDER, order.location) if wanted else ())
-        for key, line in one.lines.items()
-        if key in wanted and line.outstanding.units and one.head.destination == order.location
-    }
 
 
 def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:

@@ -1,4 +1,4 @@
-"""The step of a purchase order that corrects what its goods or their freight cost (ADR 050).
+"""The step of a purchase order that corrects what its goods or their freight cost.
 
 Earlier steps never change. An *amendment* is a row that adds a difference to one of their items. For example, 10 units
 arrived at 5.00 each, and 2 went back to the supplier. If the right cost is 6.00, the arrival is amended by 10.00 and
@@ -18,7 +18,8 @@ from store_manager.services.purchasing import purchases, steps
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.purchasing.steps import Item, Plan
 from store_manager.services.shop import locations
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.lots import Lot
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -42,7 +43,7 @@ def correct_costs(
     """Give goods that have arrived their right unit costs, and an arrival or a bill for freight its right `freight`.
 
     Without a `step`, the costs are those of all arrivals. If nothing differs, the order is returned as it is.
-    Raises `TooLateToCorrect`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
+    Raises `UpgradeUnfinished`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan | None:
@@ -53,7 +54,7 @@ def correct_costs(
         if not amendments:
             return None
         rows = [row for product_id in order.lines for row in _list_rows(order, product_id, amendments)]
-        purchases.require_within_bound(order, [row for row in rows if not row.corrects])
+        upgrades.require_finished("Correcting a cost")
         return Plan(StepAction.COST, order.head.status, locations.resolve(order.head.destination), rows, note, freight)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)

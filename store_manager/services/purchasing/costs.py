@@ -8,17 +8,16 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.services.catalogue import suppliers
 from store_manager.services.purchasing import queries
-from store_manager.services.stock import balances
+from store_manager.services.valuation import shown_values
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Iterator
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
-    from store_manager.models.stocks import Stock
     from store_manager.models.suppliers import Supplier
 
 LATEST_ORDERS = 50
@@ -28,11 +27,10 @@ _COST_PLACES = 4
 
 
 class UsualCosts:
-    """The costs of one supplier's goods for one location. It reads the supplier's orders at most once."""
+    """The costs of one supplier's goods. It reads the supplier's orders at most once."""
 
-    def __init__(self, supplier: Supplier | None, location: str) -> None:
+    def __init__(self, supplier: Supplier | None) -> None:
         self._supplier = supplier
-        self._location = location
 
     def is_own(self, product: Product) -> bool:
         """Tell whether a product's code, pack size and purchase cost hold for this supplier."""
@@ -40,26 +38,14 @@ class UsualCosts:
             return True
         return suppliers.has_name(self._supplier, product.supplier)
 
-    def find(self, product: Product, stocks: Mapping[UUID, Stock] | None = None) -> Decimal | None:
-        """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the stock's average.
-
-        `stocks` are those of the location by product, if the caller has read them.
-        """
+    def find(self, product: Product) -> Decimal | None:
+        """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the average cost."""
         cost: Decimal | None = product.purchase_cost if self.is_own(product) else None
         if cost is None:
             cost = self._last_paid.get((product.product_id, product.price_per), product.cost)
         if cost is None:
-            cost = self._find_average(product, stocks)
+            cost = shown_values.find_costs([product.product_id])[product.product_id].per(product.price_per) or None
         return cost
-
-    def _find_average(self, product: Product, stocks: Mapping[UUID, Stock] | None) -> Decimal | None:
-        """Return the stock's average cost of `price_per` units; None if the stock is worth nothing or unknown."""
-        product_id = product.product_id
-        stock = balances.find(product_id, self._location) if stocks is None else stocks.get(product_id)
-        if not stock or not stock.value:
-            return None
-        average: Decimal = stock.value * product.price_per / stock.on_hand
-        return round(average, _COST_PLACES)
 
     @cached_property
     def _last_paid(self) -> dict[tuple[UUID, int], Decimal]:

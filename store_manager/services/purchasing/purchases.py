@@ -24,8 +24,8 @@ from store_manager.services.purchasing import steps
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.shop import locations
-from store_manager.services.stock import cost_adjustments
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.lots import Lot
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from datetime import date
@@ -86,7 +86,7 @@ def _plan_lines(head: ConsignmentRow, items: Sequence[Item], old: Lines) -> list
 
 def _find_lines(head: ConsignmentRow, items: Sequence[Item], old: Lines, found: Mapping[UUID, Product]) -> Lines:
     """Return the line of each product: its old one, or a new one without units and with the usual terms."""
-    lines, costs = dict(old), UsualCosts(suppliers.get(head.supplier_id), head.destination)
+    lines, costs = dict(old), UsualCosts(suppliers.get(head.supplier_id))
     for item in items:
         if item.product_id not in lines:
             product = found[item.product_id]
@@ -238,7 +238,7 @@ def return_items(
         worth = values or {one.product_id: _cost_of(order.lines[one.product_id], one.requested) for one in leaving}
         leaving = [_within_kept(order, one, worth[one.product_id]) for one in leaving]
         if values:
-            require_within_bound(order, leaving)
+            upgrades.require_finished("Undoing a delivery")
         planned = Plan(StepAction.RETURN, order.head.status, location, leaving, note, expects_more=replace)
         return _reopening(order, planned) if replace else planned
 
@@ -287,7 +287,7 @@ def correct(
         PURCHASE_ORDERS.require_status(order, "corrected", ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
         message = "More units would be taken back than have arrived."
         location, leaving = _plan_leaving(order, items, message, order.arrival_versions)
-        require_within_bound(order, leaving)
+        upgrades.require_finished("Undoing a delivery")
         leaving = [_value_latest(order, one) for one in leaving]
         return _reopening(order, Plan(StepAction.CORRECTION, order.head.status, location, leaving, note))
 
@@ -330,13 +330,6 @@ def _within_kept(order: Consignment, item: ConsignmentRow, value: Decimal | None
     return item.replace(value=kept.value, late_freight=late if late > 0 else None)
 
 
-def require_within_bound(order: Consignment, items: Sequence[ConsignmentRow]) -> None:
-    """Raise `TooLateToCorrect` if one of these products has moved too often since its first arrival."""
-    for item in items:
-        for arrival, _ in order.list_arrivals(item.product_id)[:1]:
-            cost_adjustments.require_within_bound(item.product_id, arrival.moved_at)
-
-
 def add_freight(
     order_id: UUID,
     freight: Decimal,
@@ -365,7 +358,7 @@ def add_freight(
             for one, part in zip(kept, money.share(freight, weights, order.head.currency), strict=True)
             if part
         ]
-        require_within_bound(order, shares)
+        upgrades.require_finished("Late freight")
         return Plan(
             StepAction.FREIGHT, order.head.status, locations.resolve(order.head.destination), shares, note, freight
         )

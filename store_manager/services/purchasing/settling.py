@@ -20,14 +20,11 @@ from store_manager.models.consignments import (
     StepAction,
 )
 from store_manager.models.stocks import Action
-from store_manager.money import ZERO
 from store_manager.services.indexes import consignment_listings
-from store_manager.services.stock import consignment_moves
-from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock import consignment_moves, late_costs
+from store_manager.services.stock.flows import arrival_id_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
     from decimal import Decimal
     from uuid import UUID
 
@@ -87,7 +84,7 @@ def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
     adjustments = None
     if action is not Action.RECEIVE:
         order = consignment.until(row.step)
-        adjustments = {item.product_id: tuple(_list_cost_adjustments(order, item)) for item in step.moving}
+        adjustments = {item.product_id: tuple(late_costs.list_of_last_step(order, item)) for item in step.moving}
     return consignment_moves.receive(
         row.consignment_id,
         row.step,
@@ -98,40 +95,6 @@ def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
         made_by=row.made_by,
         since=row.made_at,
     )
-
-
-def _list_cost_adjustments(order: Consignment, item: ConsignmentRow) -> Iterator[CostAdjustment]:
-    """Yield what an item of the last step adds to earlier movements.
-
-    | The last step | It adds |
-    |---|---|
-    | bills freight, and has no amendments | the item's value, which the arrivals share |
-    | amends a bill for freight | the difference, which the arrivals share |
-    | amends an arrival | the difference, to that purchase |
-    | amends a return | the difference, to what left for the supplier |
-    """
-    last_step = order.steps[-1]
-    differences = {row.corrects: row.value for row in last_step.amendments if row.product_id == item.product_id}
-    freight = ZERO if differences else item.value
-    for step, earlier in order.list_items(item.product_id):
-        difference = differences.get(earlier.step, ZERO)
-        if step.row.action == StepAction.FREIGHT:
-            freight += difference
-        elif difference and step.is_outflow:
-            yield CostAdjustment(earlier.stock_version, Flow.SUPPLIER_RETURNS.value, 0, -difference)
-        elif difference:
-            yield CostAdjustment(earlier.stock_version, Flow.PURCHASES.value, 0, difference)
-    if freight:
-        yield from _share_late_freight(order.list_arrivals(item.product_id), freight)
-
-
-def _share_late_freight(arrivals: list[tuple[ConsignmentRow, int]], freight: Decimal) -> Iterator[CostAdjustment]:
-    """Share freight among arrivals by their units. Three equal arrivals share 10.00 as 3.33, 3.34 and 3.33."""
-    unshared = Lot(sum(units for _, units in arrivals), freight)
-    for arrival, units in arrivals:
-        share = unshared.part(units)
-        yield CostAdjustment(arrival.stock_version, Flow.PURCHASES.value, 0, share.value or ZERO)
-        unshared = unshared.minus(share)
 
 
 def _value_moved(row: ConsignmentRow, item: ConsignmentRow, moved: consignment_moves.Moved) -> Decimal | None:

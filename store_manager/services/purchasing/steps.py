@@ -439,4 +439,4 @@ def _count_already_gone(stock: Stock, consignment_id: UUID, arrival_version: int
     written_off = consignment_moves.count_written_off(stock, arrival_version)
     if written_off:
         return written_off
-    return consignment_moves.find_settled(stock, consignment_id, wanted).units
+    return consignment_moves.count_settled(stock, consignment_id, wanted)

@@ -1,9 +1,10 @@
-"""Transfers: goods leave one location with their value, and reach another in parts, come back, or are lost."""
+"""Transfers: goods leave one location, and reach another in parts, come back, or are lost."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from store_manager.dao import valuations as valuation_rows
 from store_manager.errors import TooManyUnits, TransferNotFound, field_error
 from store_manager.models.consignments import (
     TRANSFER,
@@ -11,10 +12,13 @@ from store_manager.models.consignments import (
     ConsignmentStatus,
     StepAction,
 )
+from store_manager.models.valuations import source_of_transfer
 from store_manager.services.purchasing import steps
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
+from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
-from store_manager.services.stock.moving_average import share_of
+from store_manager.services.stock.lots import share_of
+from store_manager.services.valuation import shown_values
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -71,7 +75,10 @@ def dispatch(transfer_id: UUID, version: int | None = None, key: IdempotencyKey 
         source = locations.resolve_allowed(draft.head.source, "from")
         locations.resolve(draft.head.destination, "to")
         units = {product_id: line.row.quantity for product_id, line in draft.lines.items()}
-        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT, source, steps.plan_outflow(source, units, units))
+        leaving = steps.plan_outflow(source, units, units)
+        costs = shown_values.find_costs(units)
+        valued = [item.replace(value=costs[item.product_id].value(item.requested)) for item in leaving]
+        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT, source, valued)
 
     return TRANSFERS.advance(transfer_id, version, key, plan)
 
@@ -132,10 +139,10 @@ def close(
     def plan(transfer: Consignment) -> Plan | None:
         left = {product_id: line.outstanding for product_id, line in transfer.lines.items() if line.outstanding.units}
         lost = [ConsignmentRow(product_id=one, quantity=units, value=value) for one, (units, value) in left.items()]
-        return (
-            None
-            if transfer.head.status == ConsignmentStatus.CLOSED
-            else Plan(StepAction.CLOSING, ConsignmentStatus.CLOSED, items=lost, note=note)
-        )
+        if transfer.head.status == ConsignmentStatus.CLOSED:
+            return None
+        with outcomes.preparing():  # no movement tells of a loss in transit
+            valuation_rows.note_change(left, source_of_transfer(transfer_id), len(transfer.steps) + 1)
+        return Plan(StepAction.CLOSING, ConsignmentStatus.CLOSED, items=lost, note=note)
 
     return TRANSFERS.advance(transfer_id, version, key, plan)

@@ -1,10 +1,10 @@
-"""Goods on their way, and goods that were lost, for reports. All sums come from purchase orders and transfers."""
+"""Goods on their way, for reports. All sums come from purchase orders and transfers."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
 from decimal import Decimal
-from itertools import chain, dropwhile
+from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
@@ -120,25 +120,3 @@ def in_transit_at(moment: datetime, transfers: list[Consignment]) -> Iterator[Tr
             left = sum_goods(items[product_id, True]).less(sum_goods(items[product_id, False]))
             if left.units:
                 yield TransferredGoods(transfer, product_id, *left)
-
-
-class Loss(NamedTuple):
-    """Units that a transfer has lost, and when (naive UTC). What turned up is negative."""
-
-    transfer: Consignment
-    product_id: UUID
-    quantity: int
-    value: Decimal | None
-    at: datetime
-
-
-def list_losses(since: datetime, before: datetime, location: str = ALL) -> Iterator[Loss]:
-    """Yield what a location's transfers lost or found again in a range (naive UTC), and perhaps what others did."""
-    closed = queries.list_closed(TRANSFER, location, since, before)
-    for transfer in {one.head.consignment_id: one for one in closed}.values():
-        for step in dropwhile(lambda one: one.row.action != StepAction.CLOSING, transfer.steps):
-            sign = 1 if step.row.action == StepAction.CLOSING else -1
-            for item, at in list_dated(transfer, step):
-                if since <= at < before:
-                    value = None if item.value is None else ZERO + sign * item.value
-                    yield Loss(transfer, item.product_id, sign * item.quantity, value, at)

@@ -15,7 +15,6 @@ from store_manager.services.money import card_bookings
 from store_manager.services.orders import crash_recovery
 from store_manager.services.purchasing import settling
 from store_manager.services.recovery import fences, unlisted_changes
-from store_manager.services.stock import cost_adjustments
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -78,7 +77,6 @@ KINDS = {
         holds_watermark=True,
     ),
     Scope.REVALUING: IntentKind("orders"),
-    Scope.RECOSTING: IntentKind(),
     Scope.INVOICING: IntentKind("invoice_pins"),
     Scope.ERASING: IntentKind(task=Task("erasures", lambda key, _: erasures.finish(key), key_name="user_id")),
     Scope.PAYING_OUT: IntentKind(
@@ -88,9 +86,6 @@ KINDS = {
         "consignments",
         Task("consignments", lambda key, _: settling.finish(key), key_name="consignment_id"),
         holds_watermark=True,
-    ),
-    Scope.UNDOING: IntentKind(
-        task=Task("undos", lambda key, times: cost_adjustments.recover(key, times.intended_at), key_name="stock_id")
     ),
     Scope.LISTING: IntentKind(
         task=Task(

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager import clocks
-from store_manager.errors import FieldError, RequestInvalid
+from store_manager.errors import FieldError, RequestInvalid, field_error
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import ALL
 from store_manager.models.orders import number_of
@@ -45,7 +45,7 @@ _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/
 
 _OF_CARD_KEYS = ("opening", "void", "write_off", "payment", "correction")
 """The kinds of documents that the key of a card's operation begins with. A payout's key is its id."""
-DOCUMENTS = ("day", "stock", "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
+DOCUMENTS = ("day", "stock", "stock_correction", "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
 """What a document's name can begin with. Each has a title in the texts."""
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
@@ -147,10 +147,15 @@ def journal_per_day(days: DayRange, late_after: datetime | None = None) -> list[
 
 
 def add_stock(lines: list[JournalLine], days: DayRange, late_after: datetime | None = None) -> list[JournalLine]:
-    """Return these lines and those of the stock, by day. Raises as `stock_journal.sum_debits` does."""
+    """Return these lines and those of the stock, by day. Raises `RequestInvalid`, `ReportNotReady`."""
+    if late_after:
+        advice = (
+            "can't be combined with the stock. Close a month before you export it: later changes then come next month"
+        )
+        raise field_error("late_after", advice)
     of_stock = _list_lines(
-        (day, on, f"stock/{_name_day(day, on)}/{location}", debits)
-        for (day, location, on), debits in sorted(stock_journal.sum_debits(days, late_after).items())
+        (day, day, f"{'stock_correction' if is_correction else 'stock'}/{day}/{location}", debits)
+        for (day, location, is_correction), debits in sorted(stock_journal.sum_debits(days).items())
     )
     return sorted([*lines, *of_stock], key=attrgetter("day"))
 

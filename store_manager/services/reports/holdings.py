@@ -1,52 +1,59 @@
-"""The units of each stock and their value at any moment: its balance less the movements since. Nothing is written."""
+"""The units of each stock and their value: at the end of a day as the books have them, or at a moment.
+
+At a moment, a stock has the units that were booked by then, at the cost of that day.
+"""
 
 from __future__ import annotations
 
 import re
-from collections import defaultdict
+from collections import Counter
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.errors import field_error
 from store_manager.models.stocks import StockPlace
-from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
 from store_manager.services.reports import stock_scans
-from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
+from store_manager.services.reports.stock_accounts import StockAccounts, Valued
 from store_manager.services.requests import paging
 from store_manager.services.requests.page_cache import PageShare
+from store_manager.services.shop import shop
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.bases import Basis
+from store_manager.services.valuation.movements import History, count_units
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from decimal import Decimal
+    from collections.abc import Collection, Iterator
+    from uuid import UUID
 
-    from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
-    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
+    from store_manager.models.stocks import Stock
     from store_manager.services.reports.stock_scans import Scope
+    from store_manager.services.valuation.accounts import Account
 
-PROVISIONAL = timedelta(minutes=1)
-"""A request that is still running may book a movement this far back."""
+PRESENT = timedelta(minutes=1)
+"""A moment this far back still counts as now."""
 
 _MOMENT = r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}"
 
 
 @dataclass(frozen=True)
 class Holding:
-    """What a stock had at its `version`, and what had left it in transfers that were still on their way."""
+    """What a stock had, and what had left it in transfers that were still on their way. A day has no `version`."""
 
     product: Product
     location: str
-    version: int
+    version: int | None
     on_hand: Valued
     in_transit: Valued
 
     @property
     def is_estimated(self) -> bool:
-        """Whether a value was not recorded."""
+        """Whether a value is unknown."""
         return self.on_hand.is_estimated or self.in_transit.is_estimated
 
 
@@ -57,67 +64,102 @@ class HoldingPage:
     at: datetime
     items: list[Holding]
     next: str | None
-
-    @property
-    def is_provisional(self) -> bool:
-        """Whether the figures may still change."""
-        return self.at > clocks.now() - PROVISIONAL
+    is_provisional: bool = True
+    """Whether the figures may still change. Only those at the end of a closed day never do."""
 
 
 class Inventory:
-    """The stocks of a location or of `ALL` at one moment (naive UTC), by default now.
+    """The stocks of a location or of `ALL` at one moment (naive UTC), by default now."""
 
-    `transfers` are as for `in_transit_at`, if the caller has read them.
-    """
-
-    def __init__(self, location: str, at: datetime | None = None, transfers: list[Consignment] | None = None) -> None:
+    def __init__(self, location: str, at: datetime | None = None) -> None:
         self.at = at or clocks.now()
-        transfers = transit.list_transfers(self.at, location) if transfers is None else transfers
-        self._in_transit: dict[StockPlace, list[tuple[int, Decimal | None]]] = defaultdict(list)
-        for one in transit.in_transit_at(self.at, transfers):
-            self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append((one.quantity, one.value))
+        self._basis = Basis.of(shop.read())
+        self._in_transit = Counter[StockPlace]()
+        for one in transit.in_transit_at(self.at, transit.list_transfers(self.at, location)):
+            self._in_transit[StockPlace(one.product_id, one.transfer.head.source)] += one.quantity
 
-    def _describe(self, stock: Stock, estimator: Estimator) -> Holding | None:
-        """Return the holding of a stock with this balance, or None if it has no units."""
-        on_hand = estimator.value((stock.on_hand, stock.value), self.at)
-        in_transit = sum_valued(estimator.value(one, self.at) for one in self._in_transit.get(stock.place, ()))
-        holding = Holding(estimator.product, stock.place.location, stock.version, on_hand, in_transit)
-        return holding if on_hand.units or in_transit.units else None
+    def find_costs(self, product_ids: Collection[UUID]) -> dict[UUID, int | None]:
+        """Return the cost of each product at the end of the moment's day. Raises `ReportNotReady`."""
+        day = self._basis.day_of(self.at)
+        if day >= self._basis.day_of(clocks.now()):
+            return {key: row.cost for key, row in valuations.find(product_ids, self._basis).items()}
+        return {key: costs.after(day) for key, costs in valuations.find_costs(product_ids, self._basis).items()}
 
-    def look_back(
-        self, stock: Stock, estimator: Estimator, movements: Iterable[StockMovement | LedgerMovement] | None = None
-    ) -> Holding | None:
-        """Return what a stock held at the moment, or None if it had no units. `movements` are those of `walk_back`."""
-        if stock.updated_at is None or stock.updated_at <= self.at:
-            return self._describe(stock, estimator)
-        on_hand, value = stock.on_hand, stock.value or ZERO
-        for movement in movements or stock_scans.walk_back(stock):
+    def describe(self, product_ids: list[UUID], locations: list[str], /) -> Iterator[tuple[StockPlace, Holding | None]]:
+        """Yield the stocks of these products, each with its holding."""
+        stocks = [stock for stock in stock_scans.list_stocks(product_ids, locations) if self._may_have_had_units(stock)]
+        stocked = {stock.place.product_id for stock in stocks}
+        products, costs = parallel.run(
+            partial(stock_scans.find_products, stocked), partial(self.find_costs, stocked), pool="inventories"
+        )
+
+        def look_back(stock: Stock) -> Holding | None:
+            product = products.get(stock.place.product_id)
+            return product and self.look_back(stock, product, costs[product.product_id])
+
+        if any(stock.updated_at > self.at for stock in stocks):
+            return stock_scans.describe_each(stocks, look_back)
+        return ((stock.place, look_back(stock)) for stock in stocks)
+
+    def _may_have_had_units(self, stock: Stock) -> bool:
+        return bool(stock.on_hand or stock.updated_at > self.at or stock.place in self._in_transit)
+
+    def look_back(self, stock: Stock, product: Product, cost: int | None) -> Holding | None:
+        """Return what a stock held at the moment, or None if it had no units."""
+        units, version = stock.on_hand - stock.units_sold_ahead, stock.version
+        for movement in History(stock).walk_back() if stock.updated_at > self.at else ():
             if movement.created_at <= self.at:
-                known = value if movement.leaves_known_value else None
-                return self._describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), estimator)
-            on_hand -= movement.delta
-            value -= movement.value_delta or ZERO
-        return None
+                break
+            units -= count_units(movement)
+            version -= 1
+        on_hand, in_transit = max(units, 0), self._in_transit.get(stock.place, 0)
+        if not (on_hand or in_transit):
+            return None
+        return Holding(
+            product, stock.place.location, version, self._value(on_hand, cost), self._value(in_transit, cost)
+        )
+
+    def _value(self, units: int, cost: int | None) -> Valued:
+        return Valued(units, self._basis.value(units, cost if units else 0))
 
 
 _shared = PageShare[Inventory]()
 
 
-def find_page(scope: Scope, at: datetime | None, *, limit: int | None, cursor: str | None) -> HoldingPage:
+def find_page(scope: Scope, when: date | datetime | None, *, limit: int | None, cursor: str | None) -> HoldingPage:
     """Return a page of the stocks that had units on hand or in transit. `limit` is that of `stock_scans.read_lines`.
 
-    A cursor brings its own moment, so that all pages show the same one. Raises `RequestInvalid` for the future.
+    `when` is a past day, a moment (naive UTC), or None for now. A cursor brings its own moment, so that all pages show
+    the same one. Raises `RequestInvalid` for the future.
     """
-    if at is not None and at > clocks.now() + clocks.USUAL_SKEW:
-        raise field_error("at", "is in the future")
     moment, after = read_cursor(cursor)
+    if when is not None and not isinstance(when, datetime):
+        return _find_day_end(scope, when, limit=limit, after=after)
+    if when is not None and when > clocks.now() + clocks.USUAL_SKEW:
+        raise field_error("at", "is in the future")
     if moment:
         inventory = _shared.get((scope.location, moment), partial(Inventory, scope.location, moment))
     else:
-        inventory = Inventory(scope.location, at)
+        inventory = Inventory(scope.location, when)
         _shared.begin((scope.location, inventory.at))
-    lines, last = stock_scans.read_lines(scope, inventory.look_back, after=after, limit=limit)
+    lines, last = stock_scans.read_lines(scope, inventory.describe, after=after, limit=limit)
     return HoldingPage(inventory.at, lines, write_cursor(inventory.at, last))
+
+
+def _find_day_end(scope: Scope, day: date, *, limit: int | None, after: str | None) -> HoldingPage:
+    accounts = StockAccounts(day, day)
+    found, last = accounts.read_lines(scope, _has_units, after=after, limit=limit)
+    lines = []
+    for product, location, (_, _, closing) in found:
+        on_hand = accounts.value(*closing.on_hand, has_cost=closing.has_cost)
+        in_transit = accounts.value(*closing.in_transit, has_cost=closing.has_cost)
+        lines.append(Holding(product, location, None, on_hand, in_transit))
+    at = clocks.bounds_of_day(day, accounts.basis.timezone)[1] - clocks.TICK
+    return HoldingPage(at, lines, write_cursor(at, last), is_provisional=accounts.has_open_days)
+
+
+def _has_units(account: Account) -> bool:
+    return bool(account.closing.on_hand[0] or account.closing.in_transit[0])
 
 
 def write_cursor(at: datetime, after: str | None) -> str | None:

@@ -49,7 +49,7 @@ def read(days: DayRange) -> PeriodBooks:
     with long_reports.step(0.1, 0.5):
         steps = revenue_steps.sum_orders(days)
     with long_reports.step(0.5, 1):
-        stock, _ = roll_forward.sum_stocks(days, None, None, by_event=True)
+        stock, _ = roll_forward.sum_stocks(days, None, None)
     revenue, goods = revenue_steps.revenue_of(figures), stock.amounts
     amounts = {
         "revenue": revenue,
@@ -67,7 +67,8 @@ def read(days: DayRange) -> PeriodBooks:
         "opening_stock": goods["opening"],
         "initial_stock": goods["initial_stock"],
         "closing_stock": goods["closing"],
-        "late_stock": stock.booked_late,
+        "stock_corrections": stock.corrections,
+        "price_differences": ZERO - stock.price_differences,
         "debts": balances.get("receivables", ZERO),
         **{
             name: ZERO - balances.get(name, ZERO)

@@ -128,7 +128,7 @@ class _Planner:
     def _costs_of(self, supplier_id: UUID | None) -> UsualCosts:
         if supplier_id not in self._costs:
             supplier = suppliers.get(supplier_id) if supplier_id else None
-            self._costs[supplier_id] = UsualCosts(supplier, self._locations[0])
+            self._costs[supplier_id] = UsualCosts(supplier)
         return self._costs[supplier_id]
 
     def find_page(self, *, limit: int, cursor: str | None) -> paging.Page[Suggestion]:
@@ -153,7 +153,7 @@ class _Planner:
             supplier = active.get(product.supplier)
             made[key] = self._decide(product, supplier, [some[key] for some in stocks if key in some], incoming[key])
         return {
-            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product, stocks[0]))
+            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product))
             for key, one in made.items()
             if one.packs
         }

@@ -25,6 +25,7 @@ from store_manager.services.money import bookings, journal
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports, paging
+from store_manager.services.valuation.movements import History
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -33,7 +34,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.journal import Figures
     from store_manager.models.orders import Order
-    from store_manager.models.stocks import Stock
+    from store_manager.models.stocks import Stock, StockPlace
     from store_manager.services.reports.sales import DayRange
 
 STEPS = (
@@ -101,11 +102,15 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
     """
     (start, end), after = days.bounds, None
 
-    def list_ended(stock: Stock, _: object) -> list[UUID]:
+    def list_ended(stock: Stock) -> list[UUID]:
         reserved = Counter[UUID]()
-        for one in takewhile(lambda one: one.created_at >= end, stock_scans.walk_back(stock)):
+        for one in takewhile(lambda one: one.created_at >= end, History(stock).walk_back()):
             reserved[one.order_id] += one.reserved_delta or 0
         return [key for key, units in reserved.items() if key and units < 0]
+
+    def describe(product_ids: list[UUID], codes: list[str], /) -> Iterator[tuple[StockPlace, list[UUID]]]:
+        moved = [stock for stock in stock_scans.list_stocks(product_ids, codes) if stock.updated_at >= end]
+        return stock_scans.describe_each(moved, list_ended)
 
     before: str | None = listing_rows.time_of(start)
     while before:
@@ -115,9 +120,7 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
         yield from (one.key for one in entries)
     while end < clocks.now():
         long_reports.advance()
-        found, after = stock_scans.read_lines(
-            Scope(days.location), list_ended, after=after, limit=None, keep=lambda one: one.updated_at >= end
-        )
+        found, after = stock_scans.read_lines(Scope(days.location), describe, after=after, limit=None)
         yield from chain.from_iterable(found)
         if after is None:
             return

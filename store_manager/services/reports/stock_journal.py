@@ -6,23 +6,21 @@ Invariant: over all days, `inventory` is the value on hand, and `goods_in_transi
 
 from __future__ import annotations
 
-from collections import defaultdict
-from decimal import Decimal
+from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager import clocks
 from store_manager.services.reports import stock_scans
-from store_manager.services.reports.initial_stock import INITIAL_STOCK
-from store_manager.services.reports.stock_books import StockBooks
+from store_manager.services.reports.roll_forward import AMOUNTS
+from store_manager.services.reports.stock_accounts import StockAccounts
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
 from store_manager.services.shop.values import SOLD_AHEAD
+from store_manager.services.valuation.rules import Figure
 
 if TYPE_CHECKING:
-    from datetime import date, datetime
+    from datetime import date
+    from decimal import Decimal
 
-    from store_manager.models.stocks import Stock
-    from store_manager.services.reports.estimates import Estimator
     from store_manager.services.reports.sales import DayRange
 
 INVENTORY, GOODS_IN_TRANSIT = "inventory", "goods_in_transit"
@@ -34,47 +32,32 @@ _OTHER_SIDE = {
     "losses": "stock_losses",
     "surpluses": "stock_surpluses",
     "revaluations": "stock_revaluations",
-    INITIAL_STOCK: INITIAL_STOCK,
-    SOLD_AHEAD: SOLD_AHEAD,
+    "initial_stock": "initial_stock",
 }
-ACCOUNTS = (INVENTORY, GOODS_IN_TRANSIT, *dict.fromkeys(_OTHER_SIDE.values()))
+_ACCOUNT_OF = {figure: _OTHER_SIDE[amount] for figure, amount in AMOUNTS.items()} | {Figure.SOLD_AHEAD: SOLD_AHEAD}
+ACCOUNTS = (INVENTORY, GOODS_IN_TRANSIT, *dict.fromkeys(_OTHER_SIDE.values()), SOLD_AHEAD)
 
 
 class Document(NamedTuple):
-    """The movements of a day at a location that were booked on one day."""
+    """The movements of a day at a location, or the corrections of closed months that show on that day."""
 
     day: date
     location: str
-    booked_on: date
-
-
-_Debits = dict[tuple[Document, str], Decimal]
+    is_correction: bool
 
 
 @long_reports.resumable
-def sum_debits(days: DayRange, late_after: datetime | None = None) -> dict[Document, dict[str, Decimal]]:
-    """Return what each document debits to each account. A credit is negative.
-
-    With `late_after`, only what was booked late and after that time counts. Raises `ReportNotReady`.
-    """
-    books, after = StockBooks(days, by_event=True), None
-
-    def describe(stock: Stock, estimator: Estimator) -> _Debits:
-        debits: _Debits = defaultdict(Decimal)
-        for entry in books.read(stock, estimator).entries:
-            if entry.value and (late_after is None or days.is_late(entry.at, entry.booked_at, late_after)):
-                day, booked_on = (clocks.day_of(at or entry.at, days.timezone) for at in (entry.at, entry.booked_at))
-                document = Document(day, stock.place.location, booked_on)
-                debits[document, GOODS_IN_TRANSIT if entry.is_in_transit else INVENTORY] += entry.value
-                debits[document, _OTHER_SIDE[SOLD_AHEAD if entry.is_sold_ahead else entry.figure]] -= entry.value
-        return debits
-
-    sums = defaultdict[Document, dict[str, Decimal]](lambda: dict.fromkeys(ACCOUNTS, Decimal(0)))
+def sum_debits(days: DayRange) -> dict[Document, dict[str, Decimal]]:
+    """Return what each document debits to each account. A credit is negative. Raises `ReportNotReady`."""
+    accounts, after = StockAccounts(days.start, days.end), None
+    sums = defaultdict[Document, Counter[str]](Counter)
     while True:
-        found, after = stock_scans.read_lines(Scope(days.location), describe, after=after, limit=None)
-        for debits in found:
-            for (document, account), debit in debits.items():
-                sums[document][account] += debit
+        found, after = accounts.read_lines(Scope(days.location), lambda one: bool(one.entries), after=after, limit=None)
+        for entry, _ in (entry for stock in found for entry in stock.account.entries):
+            debits = sums[Document(entry.day, entry.place.location, entry.is_correction)]
+            debits[GOODS_IN_TRANSIT if entry.place.is_transit else INVENTORY] += entry.value
+            debits[_ACCOUNT_OF[entry.figure]] -= entry.value
         if after is None:
-            return {key: {name: debit for name, debit in debits.items() if debit} for key, debits in sums.items()}
+            to_money = accounts.basis.to_money
+            return {key: {name: to_money(of[name]) for name in ACCOUNTS if of[name]} for key, of in sums.items()}
         long_reports.advance(stock_scans.estimate_share(after))

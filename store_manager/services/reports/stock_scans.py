@@ -1,4 +1,4 @@
-"""Pages of a report that has a line for each stock, also of retired products, and reads its movements."""
+"""Pages of a report that has a line for each stock, also of retired products. It goes from product to product."""
 
 from __future__ import annotations
 
@@ -7,45 +7,41 @@ import time
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
-from itertools import islice
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Protocol, TypeVar
 from uuid import UUID
 
 from cassandra.metadata import Murmur3Token
 
 from store_manager.dao import products as product_rows
 from store_manager.dao import stock_heads as stock_head_rows
-from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable, field_error
+from store_manager.errors import DatabaseUnavailable, ReportNotReady
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
-from store_manager.models.stocks import StockId, stock_id_of
-from store_manager.services.reports.estimates import Estimator
 from store_manager.services.requests import paging, throttling
 from store_manager.services.shop import shop
-from store_manager.services.stock.known_costs import FormerCosts
+from store_manager.services.valuation import valuations
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
-    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock, StockPlace
 
 T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
 
-HEADS_PER_READ = 500
+STOCKS_PER_READ = 500
 PRODUCTS_PER_READ = 100
 """Few, because version 1.0.0 leaves tombstones in each product, and Cassandra warns of 1,000 in a page."""
 STOCKS_AT_ONCE = 16
-FIRST_MOVEMENTS, MAX_MOVEMENTS = 50, 2_000
-"""How many movements of a stock the first read asks for, and a later one."""
 PAUSE_FACTOR = 3
 """While tills are selling, a report pauses up to so many times as long as it has just worked."""
 
-_BY_PRODUCT = "p"
-POSITION = rf"{_BY_PRODUCT}?[0-9a-f]{{32}}"
-"""The pattern of a position in a cursor: a stock's id, or a product's if the stocks are found by their products."""
+_START = "0"
+POSITION = rf"({_START}|[0-9a-f]{{32}}(\.[0-9]{{1,3}})?)"
+"""The pattern of a position in a cursor: a product's id, with how many locations are done if that is not all."""
 CURSOR = re.compile(POSITION)
 PERCENT = "[0-9]{2}%"
 """What stands in place of a position while a report goes on between its requests."""
@@ -64,71 +60,76 @@ class Scope:
         return [one.location for one in shop.current().all_locations] if self.location == ALL else [self.location]
 
 
-class _Portion(NamedTuple):
-    """Balances by their position, and the position after which more may follow."""
+class Describe(Protocol[T_co]):
+    """What a report does with some products."""
 
-    heads: dict[str, list[Stock]]
-    next: str | None
+    def __call__(self, product_ids: list[UUID], locations: list[str], /) -> Iterable[tuple[StockPlace, T_co | None]]:
+        """Yield stocks in the order of the products and locations, each with its line or None."""
 
 
 def read_lines(
-    scope: Scope,
-    describe: Callable[[Stock, Estimator], T | None],
-    *,
-    after: str | None,
-    limit: int | None,
-    keep: Callable[[Stock], bool] = lambda _: True,
+    scope: Scope, describe: Describe[T], *, after: str | None, limit: int | None
 ) -> tuple[list[T], str | None]:
-    """Return up to `limit` lines, and the position after which more may follow. `describe` returns None for no line.
+    """Return up to `limit` lines, and the position after which more may follow.
 
-    There are fewer lines if the request's time is nearly over. Without a limit, it returns those of one portion, to be
-    added up. These have all stocks of their products. `keep` passes over stocks before their products are read.
+    There are fewer lines if the request's time is nearly over, or while products are being valued. Without a limit, it
+    returns the lines of one portion, to be added up.
     """
-    allowed_s, lines, locations = context.require_time(), list[T](), set(scope.locations)
-    done = None
-    with stopping_at_deadline(lambda: done is not None):
-        while True:
-            started_s = time.monotonic()
-            heads, after = _read_portion(scope, after, is_for_sums=limit is None)
-            wanted = _prepare(
-                heads, lambda head: bool(head.version) and head.place.location in locations and keep(head)
-            )
-            at_once = max(STOCKS_AT_ONCE // max((len(one) for _, one in wanted), default=1), 1)
-            for some in (wanted[start : start + at_once] for start in range(0, len(wanted), at_once)):
-                throttling.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
+    allowed_s, lines, locations = context.require_time(), list[T](), scope.locations
+    position = first = after or _START
+    try:
+        with stopping_at_deadline(lambda: position != first):
+            while True:
                 started_s = time.monotonic()
-                work = [partial(describe, *one) for _, at_position in some for one in at_position]
-                described = iter(parallel.run(*work, pool="stock-reports"))
-                for position, at_position in some:
-                    lines += (line for line in islice(described, len(at_position)) if line is not None)
-                    done = after if position == wanted[-1][0] else position
-                    if len(lines) == limit or done is None:
-                        return lines, done
-                if context.require_time() < allowed_s / 4:
-                    return lines, done
-            done = after
-            if after is None or limit is None or context.require_time() < allowed_s / 4:
-                break
-    return lines, done
+                product_ids, done, following = _read_portion(scope, position)
+                for place, line in describe(product_ids, locations):
+                    reached = locations.index(place.location) + 1
+                    if place.product_id == product_ids[0] and reached <= done:
+                        continue
+                    if len(lines) == limit and line is not None:
+                        return lines, position
+                    lines += [] if line is None else [line]
+                    position = f"{place.product_id.hex}.{reached}"
+                    if context.require_time() < allowed_s / 4 and limit is not None:
+                        return lines, position
+                if following is None or limit in (None, len(lines)) or context.require_time() < allowed_s / 4:
+                    return lines, following
+                position = following
+                throttling.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
+    except ReportNotReady:  # the valuation goes on, and the next page waits for it
+        pass
+    return lines, position
 
 
-def _prepare(
-    heads: dict[str, list[Stock]], keep: Callable[[Stock], bool]
-) -> list[tuple[str, list[tuple[Stock, Estimator]]]]:
-    """Return the positions that have wanted stocks, and give each of these stocks the estimator of its product."""
-    kept = {position: list(filter(keep, some)) for position, some in heads.items()}
-    found = product_rows.find_many({head.place.product_id for some in kept.values() for head in some})
-    former = FormerCosts(found)
-    known = {
-        key: Estimator(one, former)
-        for key, one in found.items()
-        if one.state in (ResourceState.ACTIVE, ResourceState.RETIRED)
-    }
-    return [
-        (position, [(head, estimator) for head in some])
-        for position, some in kept.items()
-        if some and (estimator := known.get(some[0].place.product_id))
-    ]
+def _read_portion(scope: Scope, position: str) -> tuple[list[UUID], int, str | None]:
+    """Return the next products, how many locations of the first one are done, and the position after the last one."""
+    key, _, done = position.partition(".")
+    after = None if key == _START else UUID(key)
+    if scope.product_id is not None:
+        return [scope.product_id], int(done or 0), None
+    size = max(min(PRODUCTS_PER_READ, STOCKS_PER_READ // len(scope.locations)), 1)
+    product_ids = stock_head_rows.list_product_ids_after(after, size)
+    following = product_ids[-1].hex if len(product_ids) == size else None
+    return [after, *product_ids] if after and done else product_ids, int(done or 0), following
+
+
+def find_products(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
+    """Return those of these products that are on sale or retired."""
+    found = product_rows.find_many(product_ids)
+    return {key: one for key, one in found.items() if one.state in (ResourceState.ACTIVE, ResourceState.RETIRED)}
+
+
+def list_stocks(product_ids: list[UUID], locations: list[str]) -> list[Stock]:
+    """Return the stocks of these products at these locations, in the order of `Describe`."""
+    return [stock for stocks in valuations.read_stocks(product_ids, locations).values() for stock in stocks]
+
+
+def describe_each(stocks: Sequence[Stock], describe: Callable[[Stock], T]) -> Iterator[tuple[StockPlace, T]]:
+    """Yield each stock with what `describe` returns, which may read its movements. Several are read at once."""
+    for start in range(0, len(stocks), STOCKS_AT_ONCE):
+        some = stocks[start : start + STOCKS_AT_ONCE]
+        lines = parallel.run(*(partial(describe, stock) for stock in some), pool="stock-reports")
+        yield from zip((stock.place for stock in some), lines, strict=True)
 
 
 @contextmanager
@@ -153,54 +154,6 @@ def estimate_progress(cursor: str | None) -> int:
 
 def estimate_share(position: str) -> float:
     """Return about which share of all stocks comes before a position. They are in the order of evenly spread tokens."""
-    return float(Murmur3Token.hash_fn(UUID(position.removeprefix(_BY_PRODUCT)).bytes) + 2**63) / 2**64
-
-
-def _read_portion(scope: Scope, after: str | None, *, is_for_sums: bool) -> _Portion:
-    key = UUID(after.removeprefix(_BY_PRODUCT)) if after else None
-    if scope.product_id is not None:
-        stock_ids = [stock_id_of(scope.product_id, location) for location in scope.locations]
-        rest = stock_ids[stock_ids.index(StockId(key)) + 1 :] if key in stock_ids else stock_ids
-        found = stock_rows.find_many(rest)
-        return _Portion({one.hex: [found[one]] for one in rest if one in found}, None)
-    fits_products = is_for_sums or scope.location != ALL  # a page of lines must be able to end after any stock
-    if after.startswith(_BY_PRODUCT) if after else fits_products and _may_read_by_product():
-        if not fits_products:
-            raise field_error("cursor", "is that of another report")
-        return _read_by_product(scope.locations, key)
-    heads = stock_head_rows.list_after(StockId(key) if key else None, HEADS_PER_READ)
-    last = heads[-1].stock_id.hex if len(heads) == HEADS_PER_READ else None
-    return _Portion({head.stock_id.hex: [head] for head in heads}, last)
-
-
-def _may_read_by_product() -> bool:
-    """Only a chain gains by it."""
-    return len(shop.current().all_locations) > 1
-
-
-def _read_by_product(locations: list[str], after: UUID | None) -> _Portion:
-    """Read the stocks of the next products at these locations, and none of the others."""
-    limit = max(min(PRODUCTS_PER_READ, HEADS_PER_READ // len(locations)), 1)
-    product_ids = stock_head_rows.list_product_ids_after(after, limit)
-    stock_ids = {_BY_PRODUCT + key.hex: [stock_id_of(key, one) for one in locations] for key in product_ids}
-    found = stock_rows.find_many([key for some in stock_ids.values() for key in some])
-    heads = {position: [found[key] for key in some if key in found] for position, some in stock_ids.items()}
-    return _Portion(heads, _BY_PRODUCT + product_ids[-1].hex if len(product_ids) == limit else None)
-
-
-def walk_back(stock: Stock) -> Iterator[StockMovement | LedgerMovement]:
-    """Yield the movements of a stock, newest first. Raises `DatabaseUnavailable` if one is missing."""
-    version, limit = stock.version, FIRST_MOVEMENTS
-    while version:
-        first = version
-        for movement in stock_rows.list_movements(stock, before=version + 1, limit=limit):
-            if movement.sequence != version:
-                break
-            yield movement
-            version -= 1
-        if version == first:
-            raise DatabaseUnavailable(
-                f"Version {version} of the stock {stock.stock_id} can't be read. If this stays so, run "
-                "`store-manager audit`."
-            )
-        limit = MAX_MOVEMENTS
+    if position == _START:
+        return 0.0
+    return float(Murmur3Token.hash_fn(UUID(position.partition(".")[0]).bytes) + 2**63) / 2**64

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from datetime import date, datetime
 from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
+from store_manager.dao import products as product_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.database import context
 from store_manager.errors import ReportNotReady, RequestInvalid
@@ -14,7 +16,6 @@ from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
 from store_manager.services.reports import holdings, stock_scans
-from store_manager.services.reports.estimates import Estimators
 from store_manager.services.reports.holdings import Holding, Inventory
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
@@ -22,9 +23,10 @@ from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-    from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
+
+    from store_manager.models.products import Product
 
 
 @dataclass
@@ -69,8 +71,8 @@ class StockValue:
         return sum((group.in_transit for group in self.categories), ZERO)
 
 
-def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | None) -> StockValue:
-    """Return the value of all stocks at a moment (naive UTC), by default now, by category."""
+def value_stock(scope: Scope, at: date | datetime | None, currency: str, cursor: str | None) -> StockValue:
+    """Return the value of all stocks at the end of a past day or at a moment (naive UTC), by default now."""
     if scope == Scope(ALL) and (moment := _find_moment_of_scan(at, cursor)):
         try:
             return _scan_chain(moment, currency)
@@ -95,15 +97,16 @@ def _add(groups: dict[str, CategoryValue], found: Iterable[Holding], currency: s
         groups[key].add(one, currency)
 
 
-def _find_moment_of_scan(at: datetime | None, cursor: str | None) -> datetime | None:
+def _find_moment_of_scan(at: date | datetime | None, cursor: str | None) -> datetime | None:
     """Return the moment for `_scan_chain`, or None if the stocks are read in pages.
 
     Pages read the movements since a past moment in parallel.
     """
     if cursor is None:
         now = clocks.now()
-        is_present = at is None or now - holdings.PROVISIONAL < at <= now
-        return (at or now) if is_present and len(Scope(ALL).locations) > 1 else None
+        moment = at or now
+        is_present = isinstance(moment, datetime) and now - holdings.PRESENT < moment <= now
+        return moment if isinstance(moment, datetime) and is_present and len(Scope(ALL).locations) > 1 else None
     try:
         return holdings.read_cursor(cursor, stock_scans.PERCENT)[0]
     except RequestInvalid:
@@ -113,19 +116,21 @@ def _find_moment_of_scan(at: datetime | None, cursor: str | None) -> datetime | 
 @long_reports.resumable
 def _scan_chain(at: datetime, currency: str) -> StockValue:
     """Value the stocks of all locations by one scan. It has no parts, because they would count a product twice."""
-    inventory, locations, estimators = Inventory(ALL, at), set(Scope(ALL).locations), Estimators()
+    inventory, locations = Inventory(ALL, at), set(Scope(ALL).locations)
     groups: dict[str, CategoryValue] = {}
+    products: dict[UUID, Product] = {}
+    costs: dict[UUID, int | None] = {}
     for page in scanned_rows.scan_heads():
         heads = [
             (one, place.product_id) for one in page.items if one.version and (place := one.place).location in locations
         ]
-        known = estimators.find_many(key for _, key in heads)
-        found = (
-            inventory.look_back(head, estimator)
-            for head, key in heads
-            if (estimator := known.get(key))
-            and estimator.product.state in (ResourceState.ACTIVE, ResourceState.RETIRED)
-        )
+        new_ids = {key for _, key in heads} - costs.keys()
+        costs |= inventory.find_costs(new_ids)
+        prices = product_rows.find_prices(new_ids)
+        products |= {
+            one.product_id: one for one in prices if one.state in (ResourceState.ACTIVE, ResourceState.RETIRED)
+        }
+        found = (inventory.look_back(head, products[key], costs[key]) for head, key in heads if key in products)
         _add(groups, filter(None, found), currency)
         long_reports.advance(page.reached)
     return StockValue(currency, [groups[key] for key in sorted(groups)], None)

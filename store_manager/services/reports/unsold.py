@@ -15,17 +15,21 @@ from store_manager.models.locations import ALL
 from store_manager.models.stocks import MovementReason, stock_id_of
 from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.reports import sales, stock_scans
+from store_manager.services.reports.stock_accounts import Valued
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import paging
 from store_manager.services.requests.page_cache import PageShare
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.bases import Basis
+from store_manager.services.valuation.movements import History
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
     from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import Stock
-    from store_manager.services.reports.estimates import Estimator, Valued
+    from store_manager.models.stocks import Stock, StockPlace
     from store_manager.services.reports.sales import DayRange
 
 _FINDS = ("COUNTED", MovementReason.CORRECTION, MovementReason.FOUND)
@@ -77,13 +81,21 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> paging.Page[
         sent_by = clocks.now() if own.opening else since  # its own units may have left and come back
         return any(one.opening for one in others) or _was_sent_before(own.arrivals, sent_by)
 
-    def describe(stock: Stock, estimator: Estimator) -> UnsoldStock | None:
-        if not was_there(stock):
-            return None
-        on_hand = estimator.value((stock.on_hand, stock.value), clocks.now())
-        return UnsoldStock(estimator.product, stock.place.location, on_hand)
+    def describe(product_ids: list[UUID], codes: list[str], /) -> Iterator[tuple[StockPlace, UnsoldStock | None]]:
+        stocks = list(filter(has_no_sale, stock_scans.list_stocks(product_ids, codes)))
+        products, basis = stock_scans.find_products({stock.place.product_id for stock in stocks}), Basis.of()
+        valued = valuations.find(products.keys(), basis)
 
-    lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit, keep=has_no_sale)
+        def describe_stock(stock: Stock) -> UnsoldStock | None:
+            product_id, location = stock.place
+            if product_id not in products or not was_there(stock):
+                return None
+            value = basis.value(stock.on_hand, valued[product_id].cost)
+            return UnsoldStock(products[product_id], location, Valued(stock.on_hand, value))
+
+        return stock_scans.describe_each(stocks, describe_stock)
+
+    lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit)
     return paging.Page(lines, paging.encode_cursor(last) if last else None)
 
 
@@ -98,7 +110,7 @@ class _Past(NamedTuple):
 def _look_back(stock: Stock, since: datetime) -> _Past:
     """Return the past of a stock from a moment on (naive UTC). Units that are found again are not new."""
     on_hand, was_renewed, arrivals = stock.on_hand, False, set()
-    for movement in stock_scans.walk_back(stock) if stock.version and stock.updated_at >= since else ():
+    for movement in History(stock).walk_back() if stock.version and stock.updated_at >= since else ():
         if movement.created_at < since:
             break
         on_hand -= movement.delta

@@ -1,46 +1,44 @@
-"""The units that left a stock without a sale, and what they were worth.
-
-Invariant: a stock's `lost_at` is the time of its newest loss, because one conditional batch writes both. So only the
-movements of stocks with a loss since the first day are read. For days on which servers of 1.1.0 may have run, those of
-all stocks that have changed are read.
-"""
+"""The units that left a stock without a sale, and what they were worth."""
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import products as product_rows
+from store_manager.models.locations import ALL
 from store_manager.models.stocks import StockPlace
-from store_manager.services.indexes.sales_totals import EPOCH
+from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
 from store_manager.services.reports import holdings, stock_scans
-from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
-from store_manager.services.reports.initial_stock import Dates, InitialStock
-from store_manager.services.reports.stock_history import StockHistory
+from store_manager.services.reports.roll_forward import AMOUNTS
+from store_manager.services.reports.stock_accounts import StockAccounts, Valued
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
-from store_manager.services.stock import balances, flows
-from store_manager.services.stock.flows import Flow
-from store_manager.services.stock.moving_average import Lot
-from store_manager.services.system import past_upgrades
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.movements import list_lost
+from store_manager.services.valuation.rules import Figure
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Iterator
+    from datetime import date
     from uuid import UUID
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.reports.stock_scans import Scope
+    from store_manager.services.valuation.accounts import Account
+
+_LOSSES = frozenset(figure for figure, amount in AMOUNTS.items() if amount == "losses")
+_IN_TRANSIT = "lost_in_transit"
+_CAUSES = (*_LOSSES, _IN_TRANSIT)
 
 
 @dataclass(frozen=True)
 class WriteOff:
-    """What one stock has lost, less what has turned up or was undone. A transfer's loss counts at its source.
+    """What one stock has lost, less what was undone. A transfer's loss counts at its source.
 
     `missing` is what counts did not find. `lost_incoming` was on its way here, and is no part of the `total`.
     """
@@ -56,95 +54,64 @@ class WriteOff:
     lost_incoming: Valued
 
 
-class WriteOffs:
-    """The write-offs of some days."""
-
-    def __init__(self, scope: Scope, days: DayRange) -> None:
-        self._bounds, self._location = days.bounds, scope.location
-        self._dates = Dates(days.timezone)
-        self._knows_losses = not past_upgrades.TO_1_2.was_unfinished_at(max(days.bounds[0], EPOCH) - clocks.USUAL_SKEW)
-        self._in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
-        self.incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
-        for one in transit.list_losses(*self._bounds, scope.location):
-            if one.transfer.head.destination == scope.location and scope.product_id in (None, one.product_id):
-                self.incoming[one.product_id].append(one)
-            self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append(one)
-
-    def may_have_line(self, stock: Stock) -> bool:
-        """Tell whether a stock may have lost units on these days, also in a transfer."""
-        return self._may_have_loss(stock) or stock.place in self._in_transit or stock.place.product_id in self.incoming
-
-    def _may_have_loss(self, stock: Stock) -> bool:
-        set_up_ends_at = self._dates.set_up_ends.get(stock.place.location)
-        may_be_revalued = stock.lost_at and set_up_ends_at and set_up_ends_at > self._bounds[0]  # with earlier losses
-        latest = stock.lost_at if self._knows_losses and not may_be_revalued else stock.updated_at
-        return latest is not None and latest >= self._bounds[0]
-
-    def describe(
-        self, stock: Stock | None, estimator: Estimator, known: Sequence[StockMovement | LedgerMovement] = ()
-    ) -> WriteOff | None:
-        """Return what a stock has lost, or None if nothing. It reads the movements, unless they are `known`."""
-        product = estimator.product
-        place = stock.place if stock else StockPlace(product.product_id, self._location)
-        found = {flow: list[Valued]() for flow in flows.LOSSES}
-        if stock and self._may_have_loss(stock):
-            for flow, loss in self._list_losses(StockHistory(stock, known), estimator):
-                found[flow].append(loss)
-        sums = {flow: sum_valued(some) for flow, some in found.items()}
-        in_transit, incoming = (
-            sum_valued(estimator.value((one.quantity, one.value), one.at) for one in lost)
-            for lost in (self._in_transit.get(place, ()), self.incoming.get(place.product_id, ()))
-        )
-        total = sum_valued([*sums.values(), in_transit])
-        _set_against_losses(sums)
-        if not any(one.units or one.value for one in (*sums.values(), in_transit, incoming)):
-            return None
-        by_cause = {flow.value: one for flow, one in sums.items()}
-        return WriteOff(product, place.location, total, lost_in_transit=in_transit, lost_incoming=incoming, **by_cause)
-
-    def _list_losses(self, history: StockHistory, estimator: Estimator) -> Iterator[tuple[Flow, Valued]]:
-        """Yield the losses of these days. If a late cost has valued units without a cost, their value is in that."""
-        since, before = self._bounds
-        initial = InitialStock(history, self._dates)
-        recosted_versions: set[int] = set()
-        for movement, booked in flows.split_since(history.walk_back(), since):
-            if movement.created_at >= before:
-                continue
-            recosted_versions.update(version for version, _, _, value in movement.late_costs if value)
-            _, parts = initial.split(movement, booked)  # the correction of a first count is no loss
-            for flow in parts.keys() & flows.LOSSES:
-                loss = estimator.value(parts[flow].negated(), movement.created_at)
-                is_valued_later = loss.value is None and movement.sequence in recosted_versions
-                yield flow, Valued(loss.units) if is_valued_later else loss
-
-
-_shared = PageShare[WriteOffs]()
+_shared = PageShare[dict["UUID", Counter["date"]]]()
 
 
 def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
     """Return a page of the stocks that lost units on these days."""
+    accounts = StockAccounts(days.start, days.end)
     began_at, position = holdings.read_cursor(cursor)
-    if began_at:  # the later pages of one report share the transfers
-        report = _shared.get((scope, days, began_at), partial(WriteOffs, scope, days))
-    else:
-        began_at = clocks.now()
-        report = WriteOffs(scope, days)
-    describe, lost_incoming = report.describe, report.incoming
-    lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit, keep=report.may_have_line)
-    if lost_incoming and not last:  # a location has no stock of a product that never reached it
-        heads = balances.find_many(lost_incoming, scope.location)
-        unstocked = product_rows.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
-        lines += filter(None, (describe(None, Estimator(product)) for product in unstocked.values()))
-    return Page(lines, holdings.write_cursor(began_at, last))
+    count_incoming = partial(_count_lost_incoming, scope.location, accounts)
+    incoming = _shared.get((scope, days, began_at), count_incoming) if began_at else count_incoming()
+    lines, last = stock_scans.read_lines(scope, partial(_describe, accounts, incoming), after=position, limit=limit)
+    return Page(lines, holdings.write_cursor(began_at or clocks.now(), last))
 
 
-def _set_against_losses(sums: dict[Flow, Valued]) -> None:
-    """Take the units that turned up off the losses of the same days. What is left was missing before those days."""
-    turned_up = sum_valued([sums.pop(Flow.TURNED_UP), sums.pop(Flow.RECOUNTED_LOSSES)])
-    for flow in flows.MAY_TURN_UP:
-        if (units := min(sums[flow].units, -turned_up.units)) > 0:
-            part = Lot(-turned_up.units, turned_up.value).part(units).value
-            back = Valued(-units, part, turned_up.is_estimated)
-            sums[flow] = sum_valued([sums[flow], back])
-            turned_up = sum_valued([turned_up, Valued(units, part and -part, back.is_estimated)])
-    sums[Flow.MISSING] = sum_valued([sums[Flow.MISSING], turned_up])
+def _count_lost_incoming(location: str, accounts: StockAccounts) -> dict[UUID, Counter[date]]:
+    """Return by product and day the units that transfers to one location have lost."""
+    lost: dict[UUID, Counter[date]] = {}
+    since = clocks.bounds_of_day(accounts.first, accounts.basis.timezone)[0]
+    for transfer in transit.list_transfers(since, location) if location != ALL else ():
+        for product_id in transfer.product_ids if transfer.was_closed_by_hand else ():
+            for move in list_lost(transfer, product_id, accounts.basis):
+                if transfer.head.destination == location and accounts.first <= move.day <= accounts.last:
+                    lost.setdefault(product_id, Counter())[move.day] -= move.units
+    return lost
+
+
+def _describe(
+    accounts: StockAccounts, incoming: dict[UUID, Counter[date]], product_ids: list[UUID], locations: list[str], /
+) -> Iterator[tuple[StockPlace, WriteOff]]:
+    found = accounts.read(product_ids, locations)
+    costs = valuations.find_costs(incoming.keys() & product_ids, accounts.basis)
+    lines = {}
+    for place in (StockPlace(product_id, location) for product_id in product_ids for location in locations):
+        account = found[place.product_id].get(place.location)
+        losses = _sum_losses(accounts, account)
+        lost_incoming = [
+            Valued(units, accounts.basis.value(units, costs[place.product_id].on(day)))
+            for day, units in incoming.get(place.product_id, {}).items()
+        ]
+        if losses or any(one.units for one in lost_incoming):
+            by_cause = {cause: _sum(losses.get(cause, [])) for cause in _CAUSES}
+            lines[place] = by_cause | {"total": _sum(list(by_cause.values())), "lost_incoming": _sum(lost_incoming)}
+    products = stock_scans.find_products({place.product_id for place in lines})
+    for place, amounts in lines.items():
+        if place.product_id in products and any(one.units or one.value for one in amounts.values()):
+            yield place, WriteOff(products[place.product_id], place.location, **amounts)
+
+
+def _sum_losses(accounts: StockAccounts, account: Account | None) -> dict[str, list[Valued]]:
+    losses: dict[str, list[Valued]] = {}
+    for entry, has_cost in account.entries if account else ():
+        if entry.figure in _LOSSES:
+            cause = _IN_TRANSIT if entry.place.is_transit and entry.figure is Figure.LOST else entry.figure
+            losses.setdefault(cause, []).append(accounts.value(-entry.units, -entry.value, has_cost=has_cost))
+    return losses
+
+
+def _sum(several: list[Valued]) -> Valued:
+    """Add up units with their values. The value is None if none of them is known."""
+    known = [one.value for one in several if one.value]
+    is_unknown = not known and any(one.value is None and one.units for one in several)
+    return Valued(sum(one.units for one in several), None if is_unknown else sum(known, ZERO))

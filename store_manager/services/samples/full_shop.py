@@ -33,7 +33,6 @@ from store_manager.services.requests.idempotency_keys import IdempotencyKey, der
 from store_manager.services.samples import first_start, offers, supply
 from store_manager.services.samples.catalogue import CUSTOMERS, PACK, PACK_BASE, Article, list_articles
 from store_manager.services.shop import presets, shop
-from store_manager.services.stock import balances
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -193,16 +192,13 @@ def _set_up_shop(currency: str) -> str:
 def _prepare_electronics(currency: str) -> None:
     """Create the products of a first start. Give each untouched one a category and a cost, as the others have.
 
-    Units that a first start has counted keep their date, and get their value by a revaluation.
+    Units that a first start has counted keep their date, and get this cost.
     """
     for values, _ in PRODUCTS:
         product, _ = first_start.load_product(values, None, currency)
         if not is_untouched(product):
             continue
         cost = round_amount(Decimal(FIRST_PRODUCTS[product.sku]), currency)
-        stock = balances.find(product.product_id)
-        if stock and stock.on_hand and stock.value is None:
-            balances.revalue(product.product_id, balances.Revaluation(cost))
         products.change(product.product_id, {"category": "Electronics", "cost": cost}, product.version)
 
 

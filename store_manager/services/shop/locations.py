@@ -8,7 +8,6 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 from zoneinfo import ZoneInfo
 
-from store_manager import clocks
 from store_manager.database import context
 from store_manager.errors import Conflict, FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
 from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
@@ -18,7 +17,7 @@ from store_manager.services.shop.values import Location, Shop
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from datetime import date, datetime, tzinfo
+    from datetime import date, tzinfo
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -92,15 +91,6 @@ def timezone_of(location: str, default: tzinfo) -> tzinfo:
     """Return the time zone of a location's days. `default` is that of the store."""
     found = shop.current().find_location(location)
     return ZoneInfo(found.timezone) if found and found.timezone else default
-
-
-def find_set_up_end(settings: Shop, location: str, default: tzinfo) -> datetime | None:
-    """Return when a location's last day of set-up ends (naive UTC), or None. `default` is the store's time zone."""
-    last_day = settings.set_up_days.get(location)
-    if last_day is None:
-        return None
-    own_timezone = settings.at(location).timezone
-    return clocks.bounds_of_day(last_day, ZoneInfo(own_timezone) if own_timezone else default)[1]
 
 
 def list_timezones(default: tzinfo) -> dict[str, tzinfo]:

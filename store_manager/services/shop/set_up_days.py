@@ -13,8 +13,10 @@ from zoneinfo import ZoneInfo
 
 from store_manager import clocks
 from store_manager.dao import metadata as metadata_rows
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import OperationNotAllowed, field_error
 from store_manager.models.changes import CHANGED, LOCATION, Change
+from store_manager.models.locations import MAIN
 from store_manager.services.access import callers
 from store_manager.services.access.roles import OWNER
 from store_manager.services.indexes import change_log
@@ -25,9 +27,38 @@ if TYPE_CHECKING:
 
     from store_manager.services.shop.values import Location, Shop
 
+USUAL_DAYS = 30
+"""How many days a set-up lasts unless the owner names its last day."""
+
 MAX_DAYS_AHEAD = 90
 NEW_FOR_WEEKS = 8
 """How long the owner of a new location is asked for its day."""
+
+
+_opened_at = StoreCache[dict[str, "datetime"]](dict)
+"""When each location was added (naive UTC). That never changes."""
+
+
+def list_last_days(settings: Shop, timezone: tzinfo) -> dict[str, date]:
+    """Return the last day of each location's set-up: the owner's choice, or else the location's 30th day."""
+    return {
+        one.location: one.set_up_until
+        or clocks.day_of(_find_opening_time(one.location, settings), timezone) + timedelta(days=USUAL_DAYS - 1)
+        for one in settings.all_locations
+    }
+
+
+def _find_opening_time(code: str, settings: Shop) -> datetime:
+    """Return when the store was created, or when the first settings with a branch were stored (naive UTC)."""
+    if code not in _opened_at.value:
+        if code == MAIN:
+            opened_at = metadata_rows.find_creation_time()
+        else:
+            versions = range(settings.version + 1)
+            first = bisect_right(versions, 0, key=lambda number: bool(shop.at_version(number).find_location(code)))
+            opened_at = shop.at_version(first).updated_at
+        _opened_at.value[code] = opened_at or clocks.now()
+    return _opened_at.value[code]
 
 
 def require_allowed(former: date | None, location: Location, timezone: tzinfo) -> None:

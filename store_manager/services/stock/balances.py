@@ -56,14 +56,15 @@ from store_manager.services.catalogue.products import PRODUCTS, is_awaited, is_o
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
-from store_manager.services.stock.flows import SETTLING, CostAdjustment, sold_ahead_of
+from store_manager.services.stock.flows import SETTLING, sold_ahead_of
 from store_manager.services.stock.group_commit import (
     CompletedOperation,
     GroupCommits,
     await_completion,
-    build_change,
     build_head,
+    build_rows,
 )
+from store_manager.services.stock.lots import Lot, at_unit_cost
 from store_manager.services.stock.operations import ANY_SHORTAGE, Balance, Decision, Finds, Operation, Refusal
 from store_manager.services.stock.rules import decide
 from store_manager.services.unique_values import locks
@@ -104,12 +105,10 @@ class Adjustment:
 
 @dataclass(frozen=True)
 class Revaluation:
-    """A request to value the units on hand at another cost, which is for as many units as the product's price."""
+    """A request to give a product another cost at all locations. The cost is for the units of its price."""
 
     unit_cost: Decimal
     note: str | None = None
-    late_costs: tuple[CostAdjustment, ...] = ()
-    """What it adds to earlier counts. They hold for one version of the stock; see `set_up_costs`."""
 
 
 class UnitsChange(NamedTuple):
@@ -267,7 +266,7 @@ def revalue(
     key: IdempotencyKey | None = None,
     location: str = MAIN,
 ) -> StockMovement | LedgerMovement:
-    """Value the units on hand at another cost; return the movement. Raises as `adjust` does, and `StockNotFound`."""
+    """Give the product another cost; return the movement. Raises as `adjust` does, and `StockNotFound`."""
     get(product_id, location)
     operation = Operation(
         Action.REVALUE,
@@ -275,7 +274,6 @@ def revalue(
         note=revaluation.note,
         expected_version=version,
         unit_cost=revaluation.unit_cost,
-        late_costs=revaluation.late_costs,
     )
     return _move_once(StockPlace(product_id, location), operation, key)
 
@@ -323,8 +321,17 @@ def _change_on_hand(place: StockPlace, operation: Operation) -> _DoneChange | No
     if product is None or not (_is_awaited_at(place, product) or _clears_leftovers(product, place, operation)):
         product = _require_on_sale(place.product_id, product)
         require_tracked(product)
-    completed = _run_operation(product, place, replace(operation, made_by=callers.caller_name()))
+    completed = _run_operation(product, place, replace(_with_cost(operation, product), made_by=callers.caller_name()))
     return None if completed.movement is None else _DoneChange(completed.movement, completed.decision)
+
+
+def _with_cost(operation: Operation, product: Product) -> Operation:
+    """Turn a unit cost into what its movement stores."""
+    if operation.unit_cost is None:
+        return operation
+    if operation.action is Action.REVALUE:
+        return replace(operation, cost_named=Lot(product.price_per, operation.unit_cost))
+    return replace(operation, value=at_unit_cost(product, operation.quantity, operation.unit_cost))
 
 
 def _is_awaited_at(place: StockPlace, product: Product) -> bool:
@@ -444,23 +451,23 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
 
 def _units_change_of(decision: Decision) -> UnitsChange:
     """Return what a decision changes. Its second version, if it has one, takes off the units that were sold ahead."""
-    settled = -decision.sold_ahead.units
+    settled = -decision.sold_ahead
     if decision.already_sold is not None:
-        settled -= decision.already_sold.sold_ahead.units
+        settled -= decision.already_sold.sold_ahead
     return UnitsChange(before=decision.after.on_hand - decision.delta, after=decision.last.on_hand, settled=settled)
 
 
 def build_first_count(product: Product, operation: Operation) -> FirstCount:
     """Return the rows by which a new product gets its first count at the main location, as of its creation.
 
-    Nothing is written, and the same arguments give the same rows. The units come at the product's cost.
+    Nothing is written, and the same arguments give the same rows.
     """
     place = StockPlace(product.product_id, MAIN)
     decision = decide(Balance(), replace(operation, made_by=product.updated_by, product=product), None)
-    change = build_change(place.stock_id, decision, product.created_at, {})
+    _, [change], head = build_rows(place, None, [decision], {}, product.created_at)
     change.movement.batch_id = operation.operation_id
     listed = _describe(place, product.sku, change.movement, operation.quantity)
-    return FirstCount(build_head(place, decision.after, product.created_at), change, listed)
+    return FirstCount(head, change, listed)
 
 
 def preview_changes(operations: list[tuple[UUID, Operation]], location: str = MAIN) -> list[UnitsChange | StoreError]:
@@ -518,7 +525,7 @@ def find_units_change(
     for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
         on_hand_before = on_hand_after - movement.delta
         if movement.movement_id == operation_id:
-            settled = settled_by_next - sold_ahead_of(movement).units
+            settled = settled_by_next - sold_ahead_of(movement)
             return UnitsChange(before=on_hand_before, after=on_hand_after - settled_by_next, settled=settled)
         settled_by_next = -movement.delta if movement.reason in SETTLING else 0
         on_hand_after = on_hand_before

@@ -7,20 +7,19 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
-from itertools import islice, takewhile
+from itertools import takewhile
 from typing import TYPE_CHECKING, NamedTuple, TypeGuard
 from uuid import UUID, uuid5
 
 from store_manager import clocks
+from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.database import context
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import Action, StockPlace
-from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages
+from store_manager.services.stock import balances, shortages
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of, without_undone
 from store_manager.services.stock.operations import Balance, Operation
-from store_manager.services.system import past_upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -59,7 +58,7 @@ def send(
 ) -> dict[UUID, Moved]:
     """Take the available units of each product, at most those asked for, perhaps none. Never refused.
 
-    They leave at their `values`, or else at the average.
+    `values` are what the step says that they are worth.
     `since`, here and below, is when the step was decided (naive UTC). A stock forgets an operation after 60 days, so
     an old step is first looked for in the movements.
     """
@@ -99,8 +98,7 @@ def receive(
 ) -> dict[UUID, Moved]:
     """Add the units of an arrival with their value, also those of a retired product. Never refused.
 
-    Units of unknown value come at the product's cost, as they were reported in transit, or else at the average.
-    Other actions add only the value, to the earlier movements that `adjustments` names, and propagate it.
+    Other actions add only the value, to the earlier movements that `adjustments` names.
     """
     operations = {
         product_id: Operation(
@@ -114,17 +112,17 @@ def receive(
         )
         for product_id, (quantity, value) in items.items()
     }
-    moved = _run_once(operations, location, since)
-    return _propagate_costs(moved, location) if adjustments else moved
+    return _run_once(operations, location, since)
 
 
-def find_settled(stock: Stock, consignment_id: UUID, units: int) -> shortages.Settled:
+def count_settled(stock: Stock, consignment_id: UUID, units: int) -> int:
     """Return the shortage that a consignment's goods have settled, if too few are available to take these back."""
     if units <= stock.available:
-        return shortages.Settled()
-    movements = list(islice(balances.read_back(stock, since=None), replay_windows.MAX_MOVEMENTS))
+        return 0
+    consignment = consignment_rows.find(consignment_id)
+    movements = list(balances.read_back(stock, since=consignment.head.created_at if consignment else None))
     own_ids = {one.operation_id for one in movements if one.consignment_id == consignment_id}
-    return shortages.find_settled(stock, movements, own_ids)
+    return shortages.count_settled(stock, movements, own_ids)
 
 
 def count_written_off(stock: Stock, came_at: int | None) -> int:
@@ -132,8 +130,7 @@ def count_written_off(stock: Stock, came_at: int | None) -> int:
     units = Balance.of(stock).count_written_off(came_at)
     if came_at is None or not units:
         return 0
-    movements = islice(balances.read_back(stock, since=None), replay_windows.MAX_MOVEMENTS)
-    *later, arrival = takewhile(lambda one: one.sequence >= came_at, movements)
+    *later, arrival = takewhile(lambda one: one.sequence >= came_at, balances.read_back(stock, since=None))
     counts = (one for one in without_undone(later) if one.reason == Action.COUNT)
     is_counted = any(one.happened_at is None or one.happened_at >= arrival.created_at for one in counts)
     return units if is_counted or arrival.sequence > came_at else 0
@@ -150,7 +147,7 @@ def reverse(
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
-    """Do what `send` does, and leave each stock's value and shortage as if these goods had never arrived.
+    """Do what `send` does, and leave each stock's shortage as if these goods had never arrived.
 
     Raises `OutcomeUnknown`.
     """
@@ -159,28 +156,10 @@ def reverse(
         for product_id, operation in _build_sendings(consignment_id, number, units, values, made_by).items()
     }
     for key, stock in balances.find_many(units, location).items():
-        settled = find_settled(stock, consignment_id, units[key])
-        operations[key] = replace(operations[key], max_short=settled.units, settled=settled.sold_ahead)
+        operations[key] = replace(operations[key], max_short=count_settled(stock, consignment_id, units[key]))
         if Balance.of(stock).count_written_off(came_at.get(key)) > count_written_off(stock, came_at.get(key)):
             operations[key] = replace(operations[key], came_at=None)
-    return _propagate_costs(_run_once(operations, location, since), location)
-
-
-def _propagate_costs(moved: dict[UUID, Moved], location: str) -> dict[UUID, Moved]:
-    """Propagate the cost adjustments of these movements until half of the request's remaining time is used.
-
-    The other half is left for settling the step. Recovery propagates the rest, by the intent of each stock. A movement
-    from before the upgrade to 1.3 was finished has no such intent, so the time limit does not stop at it.
-    """
-    allowed_s = context.require_time()
-    for product_id, one in moved.items():
-        if context.require_time() < allowed_s / 2 and not past_upgrades.TO_1_3.was_unfinished_at(
-            one.at - clocks.USUAL_SKEW
-        ):
-            break
-        place = StockPlace(product_id, location)
-        cost_adjustments.propagate(place, stock_rows.find_movement(place.stock_id, one.version))
-    return moved
+    return _run_once(operations, location, since)
 
 
 def _may_be_forgotten(since: datetime | None) -> TypeGuard[datetime]:
@@ -193,7 +172,8 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
         for product_id, operation in operations.items():
             place = StockPlace(product_id, location)
             if found := balances.find_last_movement(place, operation.operation_id, since=since - clocks.WORST_SKEW):
-                moved[product_id] = Moved(abs(found.delta), found.moved_value, found.created_at, found.sequence)
+                value = found.moved_value if found.amount is None else abs(found.amount)
+                moved[product_id] = Moved(abs(found.delta), value, found.created_at, found.sequence)
     rest = {key: operation for key, operation in operations.items() if key not in moved}
     for product_id, one in balances.run_together(balances.locate(rest, location)).items():
         if one.movement is not None:

@@ -27,21 +27,19 @@ import structlog
 from store_manager import clocks
 from store_manager.dao import commits, conditional
 from store_manager.dao import intents as intent_rows
-from store_manager.dao import products as product_rows
 from store_manager.dao import stocks as stock_rows
+from store_manager.dao import valuations as valuation_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.models.events import STOCK
-from store_manager.models.intents import Scope
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import (
     HEAD,
     MOVEMENT,
     NO_OPERATION,
     OPERATION,
-    SURPLUS_KEY,
     Action,
     OperationState,
     Stock,
@@ -52,14 +50,14 @@ from store_manager.models.stocks import (
 )
 from store_manager.services.access import callers
 from store_manager.services.catalogue import low_stock
-from store_manager.services.documents import follow_ups
-from store_manager.services.documents.intents import Intent
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import ABSENT
-from store_manager.services.stock import averages, first_values, flows, recounts, rules, value_rules
+from store_manager.services.stock import flows, rules
 from store_manager.services.stock.backoff import Backoff
+from store_manager.services.stock.former_values import FormerValues
 from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Archiver
 from store_manager.services.stock.operations import BY_HAND, Balance, Decision, Operation, Reservation
+from store_manager.services.system import upgrades
 from store_manager.utils import clock_records
 
 if TYPE_CHECKING:
@@ -67,8 +65,6 @@ if TYPE_CHECKING:
     from datetime import datetime
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import LedgerMovement
-    from store_manager.services.stock.moving_average import Lot
 
 MAX_BATCH_SIZE = 32
 """How many operations one batch contains at most."""
@@ -94,8 +90,6 @@ class CompletedOperation:
 
     decision: Decision
     movement: StockMovement | None
-    follow_up: Intent | None = None
-    """The intent of a cost that it has brought for earlier movements: a first value, or that of units sold ahead."""
 
 
 class _Plan(NamedTuple):
@@ -104,8 +98,8 @@ class _Plan(NamedTuple):
     operations: list[Operation]
     completed: list[CompletedOperation]
     changes: list[stock_rows.StockChange]
+    after: Stock
     before: Balance
-    at: datetime
 
 
 class PreparedCommit(NamedTuple):
@@ -180,7 +174,6 @@ class GroupCommits:
         def write() -> bool:
             if is_written := place.stock_id not in self._queues and prepared.write():
                 self._note_head(prepared.after, [operation])
-                _note_follow_up(prepared.completed[0])
             return is_written
 
         return prepared._replace(write=write)
@@ -298,13 +291,7 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
         raise OutcomeUnknown("The database did not respond in time; the stock may have been changed.") from None
     if completed.movement is not None:  # a thread of the pool has sent the statement, outside the request's context
         context.note_change()
-    _note_follow_up(completed)
     return completed
-
-
-def _note_follow_up(completed: CompletedOperation) -> None:
-    if completed.follow_up is not None:
-        follow_ups.note(completed.follow_up)
 
 
 def _commit_operations(
@@ -333,7 +320,6 @@ def _commit_operations(
         if prepared.write():
             prepared.tidy_up()
             return plan.completed, prepared.after, lost_races
-        operations = plan.operations  # they keep the product that the plan has read
         failed_versions.add(plan.before.version)
         time.sleep(pause_s)
     raise Contended("Other requests kept changing the stock of this product; nothing was changed.")
@@ -351,41 +337,31 @@ def _plan(
     decisions = rules.decide_all(balance, operations, recorded)
     if not is_serial and not all(decision.changes for decision in decisions):
         return None  # no condition would check the decision that writes nothing
-    befores = [balance, *(decision.last for decision in decisions)]
-    firsts = [decision.reserving or decision for decision in decisions]
-    if any(map(value_rules.may_need_cost, befores, firsts)):
-        average = averages.find(place, head) if any(map(value_rules.needs_average, befores, firsts)) else None
-        operations = _with_costs(place, operations, average)
-        decisions = rules.decide_all(balance, operations, recorded)
-    completed, changes, at = [], [], _time_movement(head)
+    return _Plan(operations, *build_rows(place, head, decisions, recorded, _time_movement(head)), balance)
+
+
+def build_rows(
+    place: StockPlace, head: Stock | None, decisions: list[Decision], recorded: Mapping[UUID, Reservation], at: datetime
+) -> tuple[list[CompletedOperation], list[stock_rows.StockChange], Stock]:
+    """Return the result of each decision, the rows of those that change the stock, and its next balance."""
+    former_values = None if upgrades.is_finished() else FormerValues(head)
+    completed = []
+    changes = []
     for decision in decisions:
-        if decision.changes:
-            changes.append(build_change(stock_id, decision, at, recorded))
-        completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
-    for cause in _name_brought_costs(head, changes):
-        completed = [_with_follow_up(one, place, cause) for one in completed]
-    return _Plan(operations, completed, changes, balance, at)
-
-
-def _list_movements(changes: list[stock_rows.StockChange]) -> list[StockMovement]:
-    return [movement for change in changes for movement in change.movements]
-
-
-def _name_brought_costs(head: Stock | None, changes: list[stock_rows.StockChange]) -> list[StockMovement]:
-    """Return the movements that bring a cost for earlier ones. A first value then names where its replay begins."""
-    settlings = (change.already_sold for change in changes if change.already_sold)
-    causes = list(filter(flows.needs_replay, settlings))
-    if head is not None and head.value is None:
-        first = first_values.name_uncosted_units(head, _list_movements(changes))
-        if first is not None:
-            causes.append(first)
-    return causes
-
-
-def _with_follow_up(completed: CompletedOperation, place: StockPlace, cause: StockMovement) -> CompletedOperation:
-    """Have a cost propagated by the request that has brought it."""
-    is_its_own = completed.decision.operation.operation_id == cause.operation_id
-    return replace(completed, follow_up=intend_replay(place, cause)) if is_its_own else completed
+        if not decision.changes:
+            completed.append(CompletedOperation(decision, None))
+            continue
+        change = _build_change(place.stock_id, decision, at, recorded)
+        changes.append(change)
+        filled = former_values.fill(change, decision) if former_values else decision
+        completed.append(CompletedOperation(filled, change.movement))
+    after = build_head(place, decisions[-1].last, at)
+    if former_values:
+        after = former_values.fill_head(after)
+    elif head:
+        after.value = head.value
+        after.lost_at = head.lost_at
+    return completed, changes, after
 
 
 def _time_movement(head: Stock | None) -> datetime:
@@ -406,19 +382,15 @@ def _prepare(
     before, product = plan.before, _known_product(plan.operations)
     if copied is not None and copied.drained != before.drained:
         copied = None  # an earlier batch has deleted them
-    drained = copied.last_version if copied else before.drained
-    after = build_head(place, plan.completed[-1].decision.last, plan.at, drained)
-    movements = _list_movements(plan.changes)
-    after.lost_at = head.lost_at if head else None
-    if any(map(flows.may_be_loss, movements)):
-        after.lost_at = plan.at
+    after = plan.after
+    after.drained = copied.last_version if copied else before.drained
     is_new_at_branch = head is None and place.location != MAIN  # a branch lists only the stocks that it has
     if is_new_at_branch or after.available < before.available:
         low_stock.add_before_fall(place, product, None if is_new_at_branch else before.available, after.available)
     if after.short and not before.short:
         low_stock.add_before_shortage(place, product)
     _note_intent(place, before.version, plan.operations)
-    _intend_replays(place, movements)
+    _note_changed_costs(place, plan.changes)
 
     def write() -> bool:
         if is_written := stock_rows.commit(head, after, plan.changes, copied):
@@ -427,7 +399,7 @@ def _prepare(
 
     def tidy_up() -> None:
         if product is not None and not is_new_at_branch and after.available > before.available:
-            at = min(plan.at, clocks.now())
+            at = min(after.updated_at, clocks.now())
             low_stock.remove_after_rise(product, place.location, before.available, after.available, at)
 
     return PreparedCommit(write, plan.completed, after, tidy_up)
@@ -443,25 +415,16 @@ def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -
             intent_rows.note_versions(STOCK, [(place.product_id, version)], place.location)
 
 
-def _intend_replays(place: StockPlace, movements: list[StockMovement]) -> None:
-    """Write an intent for each movement that changes what earlier units cost."""
-    for cause in filter(flows.needs_replay, movements):
-        intend_replay(place, cause).write()
-
-
-def intend_replay(place: StockPlace, movement: StockMovement | LedgerMovement) -> Intent:
-    """Return the intent by which recovery propagates a cost adjustment."""
-    return Intent(Scope.UNDOING, place.stock_id, movement.created_at, movement.movement_id)
+def _note_changed_costs(place: StockPlace, changes: list[stock_rows.StockChange]) -> None:
+    """Have the product valued again, if a movement may change its cost. An ordinary sale never does."""
+    movements = [movement for change in changes for movement in change.movements]
+    if any(map(flows.may_change_costs, movements)):
+        with outcomes.preparing():
+            valuation_rows.note_change([place.product_id], place.location, movements[-1].sequence)
 
 
 def _known_product(operations: list[Operation]) -> Product | None:
     return next((one.product for one in operations if one.product is not None), None)
-
-
-def _with_costs(place: StockPlace, operations: list[Operation], average: Lot | None) -> list[Operation]:
-    """Give every operation the stock's average and the product, which is read unless a caller has just read it."""
-    product = _known_product(operations) or product_rows.find(place.product_id)
-    return [replace(one, product=one.product or product, average=average or one.average) for one in operations]
 
 
 def _read_reservations(
@@ -486,10 +449,9 @@ def _read_reservations(
     return recorded
 
 
-def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained: int = 0) -> Stock:
+def build_head(place: StockPlace, balance: Balance, at: datetime | None) -> Stock:
     """Return the first row of a stock with this balance."""
     is_main = place.location == MAIN
-    surplus = {SURPLUS_KEY: tuple(balance.found)} if balance.found.units else {}
     return Stock(
         product_id=place.stock_id,
         kind=HEAD,
@@ -498,19 +460,17 @@ def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained
         on_hand=balance.on_hand,
         reserved=balance.reserved,
         version=balance.version,
-        value=balance.value,
         updated_at=at,
-        drained=drained,
+        drained=0,
         counted=balance.counted or None,
-        missing=tuple(balance.missing) if balance.missing.units else None,
-        sold_ahead=tuple(balance.sold_ahead) if balance.sold_ahead.units else None,
-        flows=surplus | recounts.to_stored(balance.recounted),
+        missing=(balance.missing, None) if balance.missing else None,
+        sold_ahead=(balance.sold_ahead, None) if balance.sold_ahead else None,
         branch=None if is_main else place.location,
         branch_product_id=None if is_main else place.product_id,
     )
 
 
-def build_change(
+def _build_change(
     stock_id: StockId, decision: Decision, at: datetime, recorded: Mapping[UUID, Reservation]
 ) -> stock_rows.StockChange:
     """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
@@ -561,14 +521,15 @@ def _build_movement(stock_id: StockId, decision: Decision, at: datetime) -> Stoc
         order_id=operation.order_id,
         created_at=at,
         created_by=operation.made_by,
-        value_delta=decision.value_delta,
-        opening_value=decision.opening_value,
-        correction_value=decision.correction_value,
-        flows={flow.value: tuple(part) for flow, part in (decision.parts or {}).items()},
         consignment_id=operation.consignment_id,
         late_costs=list(map(tuple, operation.late_costs)),
-        sold_ahead=tuple(decision.sold_ahead) if any(decision.sold_ahead) else None,
+        sold_ahead=(decision.sold_ahead, None) if decision.sold_ahead else None,
+        cost_named=tuple(operation.cost_named) if operation.cost_named else None,
     )
+    if decision.value is not None:
+        movement.amount = -decision.value if decision.delta < 0 else decision.value
+    if operation.flow:
+        movement.flows = {operation.flow.value: (decision.delta - operation.written_off, None)}
     if operation.is_undo or reason == flows.UNDO_REASON:
         movement.is_undo = operation.is_undo
     if operation.happened_at is not None and operation.happened_at < movement.created_at:

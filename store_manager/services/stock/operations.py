@@ -7,8 +7,6 @@ from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from store_manager.models.stocks import Action
-from store_manager.services.stock import recounts
-from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -17,27 +15,15 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import OperationState, Stock, StockPlace
-    from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
+    from store_manager.services.stock.flows import CostAdjustment, Flow
+    from store_manager.services.stock.lots import Lot
 
 
 BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
 """What a person does to a stock directly, without an order or a consignment."""
 
-
-NO_UNITS = Lot()
-
 ANY_SHORTAGE = 2**63
 """The `max_short` of a request with `allow_short`, and of what is already decided."""
-
-
-@dataclass(frozen=True)
-class Undo:
-    """What a replay adds to each flow, and the value that it gives the stock."""
-
-    parts: Parts
-    value_after: Decimal | None
-    surplus_change: Decimal | None = None
-    """What it adds to the value of the unconfirmed surplus. If None, that is all that it adds to surpluses."""
 
 
 class Finds(StrEnum):
@@ -80,16 +66,16 @@ class Operation:
 
     # What its units are worth.
     value: Decimal | None = None  # of all units that move, if the caller knows it
-    unit_cost: Decimal | None = None  # of a delivery or a revaluation; needs the `product`
-    average: Lot | None = None  # values units that come into an empty stock, unless the group commit finds an average
+    unit_cost: Decimal | None = (
+        None  # of a delivery or a revaluation; with the `product`, it gives one of its neighbours
+    )
+    cost_named: Lot | None = None  # of a revaluation, or of a corrected delivery
     product: Product | None = field(default=None, compare=False, repr=False)  # if the caller has just read it
 
     # What it reverses.
     is_undo: bool = False  # of a batch's line or of an arrival
-    undo: Undo | None = None  # holds only for the `expected_version`
-    sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock: by the undo of a count, or by a replay
-    settled: Lot = NO_UNITS  # the units sold ahead that the undone delivery had settled; they return at this value
-    counted_off: recounts.Recounts = ()  # what the latest count took, if that count has missed its sale
+    sold_ahead: int = 0  # what it adds to those of the stock: by the undo of a count, or by settling them
+    written_off: int = 0  # the damaged units of a customer's return
     late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
     came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`
 
@@ -106,23 +92,19 @@ class Operation:
 
 @dataclass(frozen=True)
 class Balance:
-    """The units of a stock, and their value if it is known. A stock that was never counted has version 0.
+    """The units of a stock. A stock that was never counted has version 0.
 
     `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
-    `missing` and `sold_ahead` are those of `Stock`. `found` is its `unconfirmed_surplus`, and `recounted` has its
-    `reversible_recounts`.
+    `missing` and `sold_ahead` are the units of those columns of `Stock`.
     """
 
     on_hand: int = 0
     reserved: int = 0
     version: int = 0
-    value: Decimal | None = None
     counted: int = field(default=0, compare=False)
     drained: int = field(default=0, compare=False)
-    missing: Lot = field(default=NO_UNITS, compare=False)
-    sold_ahead: Lot = field(default=NO_UNITS, compare=False)
-    found: Lot = field(default=NO_UNITS, compare=False)
-    recounted: recounts.Recounts = field(default=(), compare=False)
+    missing: int = field(default=0, compare=False)
+    sold_ahead: int = field(default=0, compare=False)
 
     @classmethod
     def of(cls, head: Stock | None) -> Balance:
@@ -133,13 +115,10 @@ class Balance:
             on_hand=head.on_hand,
             reserved=head.reserved,
             version=head.version,
-            value=head.value,
             counted=head.counted or 0,
             drained=head.drained,
-            missing=Lot(*head.missing or ()),
-            sold_ahead=Lot(*head.sold_ahead or ()),
-            found=Lot(*head.unconfirmed_surplus or ()),
-            recounted=recounts.from_stored(head.reversible_recounts),
+            missing=head.missing[0] if head.missing else 0,
+            sold_ahead=head.units_sold_ahead,
         )
 
     @property
@@ -150,19 +129,14 @@ class Balance:
     @property
     def short(self) -> int:
         """Units that were sold or promised, and are not there."""
-        return self.sold_ahead.units + max(self.reserved - self.on_hand, 0)
-
-    @property
-    def is_new(self) -> bool:
-        """Whether units that are found now would be its first ones, and no surplus."""
-        return not (self.on_hand or self.counted or self.recounted)
+        return self.sold_ahead + max(self.reserved - self.on_hand, 0)
 
     def count_written_off(self, came_at: int | None) -> int:
         """Return how many units of a wrong arrival, at the version `came_at`, a later count may have written off.
 
         A correction of that arrival finds them again before it takes them out, so that they don't leave twice.
         """
-        return self.missing.units if came_at is not None and self.counted > came_at else 0
+        return self.missing if came_at is not None and self.counted > came_at else 0
 
 
 @dataclass(frozen=True)
@@ -218,11 +192,8 @@ class Decision:
     held: int = 0  # for the operation's row
     state: OperationState | None = None  # for the operation's row; None writes no row
     value: Decimal | None = None  # of the units that it took or brought, now or earlier
-    value_delta: Decimal | None = None
-    opening_value: Decimal | None = None  # what it has valued the stock's other units at
-    correction_value: Decimal | None = None
-    parts: Parts | None = None  # its flows, if the reason does not tell them
-    sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock
+    parts: dict[Flow, int] = field(default_factory=dict)  # the units of a count or an adjustment, by their cause
+    sold_ahead: int = 0  # what it adds to those of the stock
     reserving: Decision | None = None  # the version before: a taking reserves, or units that must leave are found
     already_sold: Decision | None = None  # the version after: units that came or were freed settle those sold ahead
 

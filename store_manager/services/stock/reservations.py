@@ -9,8 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from itertools import islice, takewhile
-from operator import attrgetter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
 import structlog
@@ -21,22 +20,22 @@ from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S, OrderStatus
 from store_manager.models.stocks import Action, MovementReason, StockPlace, stock_id_of
-from store_manager.services.stock import balances, flows, recounts, shortages
+from store_manager.services.stock import balances, flows, shortages
 from store_manager.services.stock.balances import GROUP_COMMITS, locate, read_back
-from store_manager.services.stock.flows import CostAdjustment, Flow
+from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.operations import ANY_SHORTAGE, Finds, Operation, Refusal
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Iterable, Mapping
     from datetime import datetime
     from decimal import Decimal
 
     from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
-    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
+    from store_manager.models.stocks import Stock
     from store_manager.services.stock.group_commit import CompletedOperation
-    from store_manager.services.stock.moving_average import Lot
 
 
 MAX_MOVEMENTS_SINCE_SALE = 5_000
@@ -99,15 +98,8 @@ def reserve(
     return _list_short(_run_operations(locate(operations, location)), demand)
 
 
-class LaterCount(NamedTuple):
-    """The date of the first count after a sale (naive UTC), and what it took that the sale can still give back."""
-
-    dated_at: datetime
-    taken: recounts.Recounts
-
-
-def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, LaterCount]:
-    """Return those of these products whose stock was counted after a time (naive UTC), with the first count since.
+def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, datetime]:
+    """Return those of these products whose stock was counted after a time (naive UTC), with the next count's date.
 
     The first count of a product that was created after that time is left out: it can't lack units sold before.
     """
@@ -119,30 +111,8 @@ def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, Lat
         )
         counts = (one for one in later if one.reason == Action.COUNT and one.dated_at > since)
         if missed := [one for one in counts if one.sequence > 1 or _existed_at(product_id, since)]:
-            first = min(missed, key=attrgetter("dated_at", "sequence"))
-            counted[product_id] = LaterCount(first.dated_at, _list_taken(first, later))
+            counted[product_id] = min(one.dated_at for one in missed)
     return counted
-
-
-def _list_taken(
-    count: StockMovement | LedgerMovement, newest_first: Sequence[StockMovement | LedgerMovement]
-) -> recounts.Recounts:
-    """Return what a count took, at its present value, less what other late sales have given back.
-
-    It is nothing once another recount has reversed some units, which may have been these.
-    """
-    changes: recounts.Recounts = ()
-    late_costs = [CostAdjustment._make(cost) for movement in newest_first for cost in movement.late_costs]
-    for movement in reversed(newest_first):
-        is_late_sale = movement.reason == MovementReason.FOUND and movement.happened_at == count.dated_at
-        if movement is count or is_late_sale:
-            added = flows.sum_cost_adjustments(cost for cost in late_costs if cost.version == movement.sequence)
-            no_difference = {Flow.SURPLUSES: flows.sold_ahead_of(movement).negated()}
-            # The first keys give the order of valuing: a count takes off a surplus before it misses units.
-            changes = recounts.add(changes, flows.add_parts(no_difference, flows.split(movement), added))
-        elif flows.total(flows.split(movement), (Flow.TURNED_UP, *flows.RECOUNTED)).units:
-            changes = ()
-    return tuple((flow, change) for flow, change in changes if change.units < 0 and change.value is not None)
 
 
 def _existed_at(product_id: UUID, at: datetime) -> bool:
@@ -153,24 +123,20 @@ def _existed_at(product_id: UUID, at: datetime) -> bool:
 def reserve_sold(
     order: Order,
     demand: Mapping[UUID, int],
-    counted: Mapping[UUID, LaterCount],
-    ordered: Mapping[UUID, Lot] | None = None,
+    counted: Mapping[UUID, datetime],
 ) -> dict[UUID, int]:
     """Reserve units that have already left the shop, and return how many of them were not available.
 
     All units of the `counted` products are missing, and are found as of that count. Idempotent, also in its result.
-    Missing units without an average cost come at that of the `ordered` units.
     """
     order_id, location, since = order.head.order_id, order.location, order.terms.received_at or order.head.created_at
     operations = _build_operations(
         order_id, Action.RESERVE, demand, order.name_for(OrderStatus.PENDING), allow_short=True
     )
     for key, operation in operations.items():
-        sale = replace(operation, in_one_piece=True, average=(ordered or {}).get(key))
-        if count := counted.get(key):
-            operations[key] = replace(
-                sale, finds=Finds.COUNTED_OFF, happened_at=count.dated_at, counted_off=count.taken
-            )
+        sale = replace(operation, in_one_piece=True)
+        if key in counted:
+            operations[key] = replace(sale, finds=Finds.COUNTED_OFF, happened_at=counted[key])
         else:
             operations[key] = replace(sale, finds=Finds.SOLD_AHEAD, happened_at=order.sold_offline_at)
     lacking = {}
@@ -299,7 +265,7 @@ def return_items(
 ) -> None:
     """Put the units of a return that are not written off back into the stock, each product exactly once.
 
-    `values` are those that the units bring back, where they are known.
+    `values` are for `former_values`.
     """
     operations = {
         product_id: Operation(
@@ -313,6 +279,30 @@ def return_items(
         )
         for product_id, quantity in returned.restocked.items()
     }
+    _run_return(operations, returned, location)
+
+
+def write_off_returned(order_id: UUID, returned: Handover, units: Mapping[UUID, int]) -> None:
+    """Record the units of a return that do not go back into the stock as a loss, each product exactly once."""
+    if not upgrades.is_finished():  # the audit of 1.5.0 expects these units in the cost of sales
+        return
+    operations = {
+        product_id: Operation(
+            Action.RETURN,
+            uuid5(return_id_of(order_id, product_id, returned.number), MovementReason.DAMAGED),
+            order_id=order_id,
+            reason=MovementReason.DAMAGED,
+            note=returned.note,
+            made_by=returned.by,
+            flow=Flow.DAMAGED,
+            written_off=quantity,
+        )
+        for product_id, quantity in units.items()
+    }
+    _run_return(operations, returned, returned.location)
+
+
+def _run_return(operations: Mapping[UUID, Operation], returned: Handover, location: str) -> None:
     if clocks.now() - returned.at > timedelta(seconds=INTENT_TTL_S):  # its row in the stock may have expired
         since = returned.at - clocks.WORST_SKEW
         operations = {

@@ -1,7 +1,6 @@
 """The business rules of stock: what an operation may change in a balance.
 
-`unit_rules` decides the units, and `value_rules` their value. All three modules have only pure functions: no I/O and
-no clock.
+This module and `unit_rules` have only pure functions: no I/O and no clock. `services.valuation` gives units a value.
 """
 
 from __future__ import annotations
@@ -12,16 +11,12 @@ from typing import TYPE_CHECKING
 from store_manager.models.orders import FULFILMENT
 from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.requests.optimistic_locking import is_expected
-from store_manager.services.stock import moving_average
 from store_manager.services.stock.flows import Flow
-from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.unit_rules import accept, decide_units
-from store_manager.services.stock.value_rules import with_value
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
-    from decimal import Decimal
     from uuid import UUID
 
 
@@ -82,19 +77,18 @@ def _correct_written_off_arrival(
     finding = Operation(
         Action.ADJUST, operation.operation_id, written_off, reason=MovementReason.FOUND, made_by=operation.made_by
     )
-    found = with_value(balance, accept(balance, finding, delta=written_off))
+    found = accept(balance, finding, delta=written_off)
     promised_to_orders = balance.available + written_off - found.after.available
     correction = replace(operation, came_at=None, max_short=promised_to_orders)
     return replace(decide(found.after, correction, reservation), reserving=found)
 
 
 def _complete(balance: Balance, decision: Decision) -> Decision:
-    """Give a decision about units its value, and the versions that must come before and after it."""
+    """Give a decision the versions that must come before and after it."""
     lacking = _count_lacking(balance, decision)
     if lacking:
         decision = _find_lacking_first(balance, decision, lacking)
-    before = decision.reserving.after if decision.reserving else balance
-    return _settle_sold_ahead(with_value(before, decision))
+    return _settle_sold_ahead(decision)
 
 
 def _count_lacking(before: Balance, decision: Decision) -> int:
@@ -121,70 +115,38 @@ def _find_lacking_first(before: Balance, decision: Decision, units: int) -> Deci
         order_version=operation.order_version or FULFILMENT,
         made_by=operation.made_by,
         happened_at=operation.happened_at,
-        value=_value_lacking(decision, units),
-        average=operation.average,
         product=operation.product,
     )
-    found = with_value(before, accept(before, finding, delta=units))
+    found = accept(before, finding, delta=units)
     taken = accept(found.after, operation, delta=decision.delta, reserved_delta=decision.reserved_delta)
     return replace(decision, after=taken.after, reserving=found)
 
 
-def _value_lacking(decision: Decision, units: int) -> Decimal | None:
-    """Value lacking units like those that an undone delivery had settled, else like those that leave; else None."""
-    operation = decision.operation
-    leaving = Lot(-decision.delta, operation.value)
-    for lot in (operation.settled, leaving):
-        if lot.units and lot.value is not None:
-            return lot.part(units).value
-    return None
-
-
 def _settle_sold_ahead(decision: Decision) -> Decision:
-    """Take the units that were sold ahead off those that have come or were freed. They were no surplus after all.
+    """Take the units that were sold ahead off those that have come or were freed.
 
-    | The units | Reason | They leave at |
-    |---|---|---|
-    | came with a delivery | ALREADY_SOLD | the delivery's cost |
-    | were released | SETTLED | what they brought when they were found |
-    | came in another way | SETTLED | the average |
-
-    For example, 2 units were sold ahead, and then 10 come for 150.00. The stock keeps 8 units at 120.00. A replay gives
-    the sales their 30.00.
+    For example, 2 units were sold ahead, and then 10 come. The stock keeps 8.
     """
     operation = decision.operation
-    balance = decision.after
     units = _count_settled(decision)
     if not units:
         return decision
-    sold = balance.sold_ahead.part(units)
     is_delivery = operation.action is Action.RECEIVE or operation.reason == MovementReason.RECEIVED
-    if is_delivery:
-        reason = MovementReason.ALREADY_SOLD
-        value = Lot(decision.delta, decision.value).part(units).value
-    else:
-        reason = MovementReason.SETTLED
-        brought = sold.value if operation.action is Action.RELEASE else None
-        value = moving_average.reverse(balance.value, balance.on_hand, units, brought).moved
-    lacks_any_cost = value is None and not sold.value
-    false_surplus = Lot(units, value) if lacks_any_cost else sold
     taking = Operation(
         Action.SEND,
         operation.operation_id,
-        reason=reason,
+        reason=MovementReason.ALREADY_SOLD if is_delivery else MovementReason.SETTLED,
         order_version=operation.order_version,
         made_by=operation.made_by,
-        value=value,
-        sold_ahead=sold.negated(),
+        flow=Flow.SURPLUSES,
+        sold_ahead=-units,
     )
-    taken = with_value(balance, accept(balance, taking, delta=-units))
-    taken = replace(taken, parts={Flow.SURPLUSES: false_surplus.negated()})
-    return replace(decision, already_sold=taken)
+    return replace(decision, already_sold=accept(decision.after, taking, delta=-units))
 
 
 def _count_settled(decision: Decision) -> int:
     """Return how many units that were sold ahead a decision can settle. Units that are found for a sale settle none."""
     operation = decision.operation
     freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta, 0)
-    sold_ahead_again = operation.sold_ahead.units  # by the undo of a count
-    return min(freed + sold_ahead_again, decision.after.sold_ahead.units, decision.after.on_hand)
+    sold_ahead_again = operation.sold_ahead  # by the undo of a count
+    return min(freed + sold_ahead_again, decision.after.sold_ahead, decision.after.on_hand)

@@ -1,6 +1,6 @@
 """Reads from a stock's movements how they have changed its shortage (ADR 053). Pure functions.
 
-Units that are sold ahead come in by a movement `FOUND` just before they leave, so that the sale has a cost. The batch
+Units that are sold ahead come in by a movement `FOUND` just before they leave. The batch
 that brings or frees units takes them off again: by `ALREADY_SOLD` after a delivery, and otherwise by `SETTLED`. An undo
 brings back the shortage that its delivery or count had settled.
 """
@@ -8,11 +8,10 @@ brings back the shortage that its delivery or count had settled.
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from store_manager.models.stocks import Action
 from store_manager.services.stock import flows
-from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance
 
 if TYPE_CHECKING:
@@ -20,13 +19,6 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
-
-
-class Settled(NamedTuple):
-    """By how many `units` some operations have lowered a shortage, and which of these were `sold_ahead`."""
-
-    units: int = 0
-    sold_ahead: Lot = Lot()
 
 
 def walk_back(
@@ -40,16 +32,15 @@ def walk_back(
         after = before
 
 
-def find_settled(
+def count_settled(
     stock: Stock, newest_first: Iterable[StockMovement | LedgerMovement], operation_ids: Container[UUID]
-) -> Settled:
-    """Return the shortage that these operations have settled, unless a later count has replaced it."""
-    units, sold_ahead, later_ids = 0, Lot(), set["UUID"]()
+) -> int:
+    """Return by how many units these operations have lowered a shortage, unless a later count has replaced it."""
+    units, later_ids = 0, set["UUID"]()
     for one, before, after in walk_back(stock, newest_first):
         if one.operation_id in operation_ids:
-            ended = flows.sold_ahead_of(one).negated()
-            units, sold_ahead = units + ended.units + before.short - after.short, sold_ahead.plus(ended)
+            units += before.short - after.short - flows.sold_ahead_of(one)
         elif one.reason == Action.COUNT and flows.undo_id_of(one.movement_id) not in later_ids:
             break
         later_ids.add(one.movement_id)
-    return Settled(max(units, 0), sold_ahead if sold_ahead.units > 0 else Lot())
+    return max(units, 0)

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, replace
-from decimal import Decimal
-from fractions import Fraction
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -19,7 +17,6 @@ from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.models.stocks import LedgerMovement, Stock, StockId, StockMovement, StockPlace, stock_id_of
-from store_manager.money import round_to_step
 from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue import products as catalogue
 from store_manager.services.requests import paging
@@ -27,20 +24,18 @@ from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.group_commit import build_head
-from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.services.shop.values import Location
 
 
 VERSION = re.compile(r"[1-9]\d{0,17}")
-
-UNIT_COST_STEP = Decimal("0.0001")
 
 
 @dataclass(frozen=True)
@@ -85,13 +80,8 @@ class LocatedStock:
     location: Location
     product: Product
     stock: Stock
-
-    @property
-    def average_cost(self) -> Decimal | None:
-        """The cost of the product's `price_per` units, if it is known. It is only shown, and never computed with."""
-        if self.stock.value is None or not self.stock.on_hand:
-            return None
-        return round_to_step(Fraction(self.stock.value) * self.product.price_per / self.stock.on_hand, UNIT_COST_STEP)
+    average_cost: Decimal | None = None
+    """The cost of the product's `price_per` units, for a caller who may see it."""
 
 
 def find_stocks(product_id: UUID) -> tuple[Product, dict[StockId, Stock]]:
@@ -136,7 +126,7 @@ def _count_packs(found: list[Product], location: str) -> dict[UUID, Stock]:
         if head := heads.get(pack.pack_of):
             on_hand, available = head.on_hand // pack.pack_units, head.available // pack.pack_units
             short, sold = (-(-units // pack.pack_units) for units in (head.short, head.units_sold_ahead))
-            balance = Balance(on_hand, on_hand - available + short - sold, head.version, sold_ahead=Lot(sold))
+            balance = Balance(on_hand, on_hand - available + short - sold, head.version, sold_ahead=sold)
             derived[pack.product_id] = build_head(StockPlace(pack.product_id, location), balance, head.updated_at)
     return derived
 

@@ -21,14 +21,15 @@ from dataclasses import replace
 
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.stocks import Action, MovementReason, OperationState
-from store_manager.services.stock.operations import Balance, Decision, Finds, Operation, Refusal, Reservation
-from store_manager.services.stock.value_rules import with_value
+from store_manager.services.stock import flows
+from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.operations import BY_HAND, Balance, Decision, Finds, Operation, Refusal, Reservation
 
 _CANCELLED = (OperationState.RELEASED, OperationState.VOID)
 
 
 def decide_units(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:  # noqa: C901
-    """Return what an operation does to the units. The decision has no value yet, and may take more than is there."""
+    """Return what an operation does to the units. The decision may take more than is there."""
     match operation.action:
         case Action.RESERVE:
             decision = _reserve(balance, operation, reservation)
@@ -48,7 +49,7 @@ def decide_units(balance: Balance, operation: Operation, reservation: Reservatio
             decision = _receive(balance, operation)
         case Action.SEND:
             decision = _send(balance, operation)
-        case Action.REVALUE | Action.ADD_FREIGHT | Action.CORRECT_COST | Action.RECOST:
+        case Action.REVALUE | Action.ADD_FREIGHT | Action.CORRECT_COST:
             decision = accept(balance, operation, state=_state_when_done(operation))
         case Action.COUNT:
             decision = _count(balance, operation)
@@ -112,7 +113,6 @@ def _take(balance: Balance, operation: Operation, reservation: Reservation | Non
     reserving = _reserve(balance, replace(operation, action=Action.RESERVE, finds=Finds.SOLD_AHEAD), reservation)
     if not reserving.changes:
         return reserving
-    reserving = with_value(balance, reserving)
     new_reservation = Reservation(reserving.held, OperationState.HELD)
     taking = _fulfil(reserving.after, replace(operation, action=Action.FULFIL), new_reservation)
     return replace(taking, reserving=reserving)
@@ -207,8 +207,13 @@ def accept(
     held: int = 0,
 ) -> Decision:
     """Return the decision that makes the next version of a stock. `state` and `held` are for the operation's row."""
+    parts = {flow: units for flow, units in _split(balance, operation, delta).items() if units}
+    turned_up = sum(units for flow, units in parts.items() if flow in flows.MAY_TURN_UP)
+    sold_ahead = _count_sold_ahead(balance, operation, delta)
     after = replace(
         balance,
+        missing=max(balance.missing - turned_up, 0),
+        sold_ahead=balance.sold_ahead + sold_ahead,
         on_hand=balance.on_hand + delta,
         reserved=balance.reserved + reserved_delta,
         version=balance.version + 1,
@@ -222,4 +227,45 @@ def accept(
         reserved_delta=reserved_delta,
         held=held,
         state=state,
+        value=None if operation.order_id else operation.value,
+        parts=parts,
+        sold_ahead=sold_ahead,
     )
+
+
+def _is_recount(operation: Operation) -> bool:
+    """Tell whether an operation only says that the stock had the wrong number of units."""
+    if operation.action is Action.COUNT or operation.finds is Finds.COUNTED_OFF:
+        return True
+    has_cause = operation.finds or operation.flow or operation.unit_cost is not None
+    return operation.reason in (MovementReason.FOUND, MovementReason.CORRECTION) and not has_cause
+
+
+def _split(balance: Balance, operation: Operation, delta: int) -> dict[Flow, int]:
+    """Return the units of a count or an adjustment by their cause.
+
+    Units that a recount finds are the missing ones first. Units that it lacks are first those that were found for a
+    sale, and then not sold. A count also says that units which were sold ahead had been missing ones.
+    """
+    if operation.flow:
+        return {operation.flow: delta}
+    flow = flows.flow_of(operation.reason or operation.action, delta)
+    if not _is_recount(operation):
+        return {flow: delta} if operation.action in BY_HAND else {}
+    if delta < 0:
+        unsold = min(-delta, balance.sold_ahead)
+        return {Flow.SURPLUSES: -unsold, flow: delta + unsold}
+    found = delta + balance.sold_ahead if operation.action is Action.COUNT else delta
+    turned_up = min(found, balance.missing)
+    return {Flow.TURNED_UP: turned_up, Flow.SURPLUSES: delta - turned_up}
+
+
+def _count_sold_ahead(balance: Balance, operation: Operation, delta: int) -> int:
+    """Return what an operation adds to the units that were sold although the stock did not have them."""
+    if operation.action is Action.COUNT:
+        return -balance.sold_ahead
+    if operation.finds is Finds.SOLD_AHEAD:
+        return delta
+    if delta < 0 and _is_recount(operation):
+        return -min(-delta, balance.sold_ahead)
+    return operation.sold_ahead

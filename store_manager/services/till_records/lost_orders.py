@@ -27,7 +27,7 @@ from store_manager.services.indexes import change_log, order_listings, sales_sum
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import effects, lifecycle, quote_claims, settling, stock_replay
 from store_manager.services.shop import currencies, shop
-from store_manager.services.stock import balances, cost_adjustments, flows, reservations
+from store_manager.services.stock import balances, flows, reservations
 from store_manager.services.stock.operations import Operation
 from store_manager.services.till_records import lost_cards, lost_postings
 
@@ -53,7 +53,6 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     """Write an order and apply its effects. Idempotent. Return the remarks. Raises `OrderChanged`, `Conflict`."""
     if lost.head.currency != currencies.current():
         raise Conflict(f"It is in {lost.head.currency}, but the prices of this store are in {currencies.current()}.")
-    is_repeat = is_present(lost)
     order = _write(lost, restored_at)
     head = order.head
     order_listings.INDEXED.add(order, others=change_log.additions_of_placing(order))
@@ -62,7 +61,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         left = [status for status in OPEN_STATUSES if status != head.status and status in head.reached]
         order_listings.remove_from_statuses(order, *left, *([FLAGGED] if order.terms.review else []))
     with lifecycle.changing(order, clocks.now()):  # gives the stocks events, also if an earlier call wrote the order
-        remarks = _move_units(order, restored_at, is_repeat=is_repeat)
+        remarks = _move_units(order, restored_at)
     remarks |= _move_cards(order)
     quote_claims.try_to_claim(order)
     printed = {one.entry: one for one in record.postings}
@@ -166,27 +165,12 @@ def _choose_address(stored: Order, lost: Order, restored_at: datetime) -> UUID |
     return address_id
 
 
-def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[str]:
-    """Apply the order to the stocks. Units that they lack are booked as found, as for an offline sale.
-
-    An earlier call may have died after it took units. Only the movements then have their value. If an undo has
-    corrected that value since, it corrects the order again.
-    """
-    taken = []
+def _move_units(order: Order, restored_at: datetime) -> set[str]:
+    """Apply the order to the stocks. Units that they lack are booked as found, as for an offline sale."""
     remarks: set[str] = set()
-    since = restored_at if is_repeat else clocks.now()
-    places = [StockPlace(product_id, order.location) for product_id in order.stock_demand]
-    for place in places:
-        if is_repeat:
-            taken += stock_replay.find_taken(place, order, since)
-        applied = stock_replay.apply_orders(place, [order], is_from_till=True)
-        taken += applied.values
-        if applied.was_short:
+    for product_id in order.stock_demand:
+        if stock_replay.apply_orders(StockPlace(product_id, order.location), [order], is_from_till=True):
             remarks.add(Remark.STOCK_FOUND)
-    stock_replay.store_values(order, taken)
-    for place in places:
-        cost_adjustments.propagate_since(place, since)
-    order = order.replace(stock_values=(order_rows.find(order.head.order_id, serial=True) or order).head.stock_values)
     for move in effects.moves_of(order):
         if move.action is Action.RETURN:
             move.apply()
@@ -214,7 +198,6 @@ def _keep_count(move: effects.Move, product_id: UUID, restored_at: datetime) -> 
             flow=flows.Flow.SURPLUSES,
             digest="",
             made_by=own.created_by,
-            value=own.moved_value,
         )
         balances.run_together(balances.locate({product_id: undo}, move.location))
 

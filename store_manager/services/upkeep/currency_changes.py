@@ -24,7 +24,8 @@ from store_manager.services.catalogue import products, sample_products
 from store_manager.services.orders import queries
 from store_manager.services.shop import currencies, shop
 from store_manager.services.shop.currencies import CurrencyState, State
-from store_manager.services.stock import balances
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.bases import Basis
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -141,8 +142,7 @@ def _find_price() -> str | None:
         return "the shop has a gift card"
     if any(scanned_rows.scan_keys(ConsignmentRow)):
         return "the shop has a transfer or a purchase order"
-    stocks = (balances.find_many(sample_ids, one.location) for one in shop.current().all_locations)
-    if any(stock.value for at_location in stocks for stock in at_location.values()):
+    if any(row.cost for row in valuations.find(sample_ids, Basis.of()).values()):
         return "the stock of a sample product has a value"
     return None
 

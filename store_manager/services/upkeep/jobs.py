@@ -23,6 +23,7 @@ from store_manager.services.recovery import recovery
 from store_manager.services.shop import locations, regions, shop
 from store_manager.services.system import alarms, disks, upgrades
 from store_manager.services.upkeep import alarm_mails, currency_changes
+from store_manager.services.valuation import valuations
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -53,6 +54,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
     limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
     sending = deliveries.Deliveries(settings.webhook_private_hosts)
     mail = Sender(settings)
+    valuing = valuations.BackgroundValuations()
     watch_s = alarm_mails.INTERVAL_S if settings.store_address else 0
     return [
         Job("webhooks", sending.start_passes, deliveries.PASS_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
@@ -63,6 +65,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
+        Job("valuations", valuing.catch_up, interval_s, "valuations_put_off", "valuations_failed"),
         Job(
             "supplier-names", supplier_names.catch_up, supplier_names.INTERVAL_S, "renaming_put_off", "renaming_put_off"
         ),

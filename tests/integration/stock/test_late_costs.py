@@ -19,7 +19,7 @@ from store_manager.services.reports.roll_forward import FIGURES
 from store_manager.services.stock import balances, consignment_moves, cost_adjustments, flows, replay_windows
 from store_manager.services.stock.cost_replay import Window
 from store_manager.services.stock.flows import Flow
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.lots import Lot
 from store_manager.services.stock.operations import Undo
 from store_manager.services.system import past_upgrades
 from tests.support.crashes import CrashError

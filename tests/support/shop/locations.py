@@ -7,7 +7,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.services.access import callers
-from store_manager.services.shop import locations, shop
+from store_manager.services.shop import locations, set_up_days, shop
 from store_manager.services.shop.values import Till
 
 NORTH, SOUTH = "north", "south"
@@ -71,3 +71,9 @@ def add_till(location):
 def limit_caller(monkeypatch, *codes, role="manager"):
     """Let a caller who is limited to these locations make the next requests."""
     monkeypatch.setattr(callers, "caller", lambda: callers.Caller("Marie", role, UUID(int=1), locations=codes))
+
+
+@pytest.fixture
+def after_set_up(monkeypatch):
+    """No location is in set-up unless the test names its day, so that a count's difference is a loss or a surplus."""
+    monkeypatch.setattr(set_up_days, "USUAL_DAYS", -10_000)

@@ -1,0 +1,41 @@
+"""The rows of the closings of months."""
+
+from __future__ import annotations
+
+from store_manager.dao import conditional
+from store_manager.database.queries import prepare
+from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing
+
+_LIST = prepare(MonthClosing.objects.filter(book=BOOK))
+_INSERT = prepare(MonthClosing.objects.if_not_exists().insert())
+
+
+def list_all(*, serial: bool = False) -> list[MonthClosing]:
+    """Return all closings and reopenings, oldest first.
+
+    Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (book).
+    """
+    return _LIST.all(level=conditional.SERIAL if serial else None)
+
+
+def list_valid(*, serial: bool = False) -> list[MonthClosing]:
+    """Return the closings that were not reopened, oldest first.
+
+    Consistency: as `list_all`. Idempotent. Partition: (book).
+    """
+    rows = list_all(serial=serial)
+    reopened = {row.closing_id for row in rows if row.action == ClosingAction.REOPENED}
+    return [row for row in rows if row.closing_id not in reopened]
+
+
+def insert(row: MonthClosing) -> bool:
+    """Add a row unless its number is taken; return whether it was added.
+
+    Consistency: LWT. Safe to send again. Partition: (book).
+    """
+
+    def is_stored() -> bool:
+        stored = ((one.number, one.closing_id, one.made_at) for one in list_all(serial=True))
+        return (row.number, row.closing_id, row.made_at) in stored
+
+    return conditional.apply(lambda: _INSERT.run(row), is_stored)

@@ -1,0 +1,91 @@
+"""The rows of the products' valuations, and of their closed months."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from functools import partial
+from typing import TYPE_CHECKING
+
+from cassandra.metadata import Murmur3Token
+
+from store_manager.dao import chunks, shared_writes
+from store_manager.database.queries import param, params, prepare
+from store_manager.models.valuations import BUCKETS, ClosedStock, Valuation
+from store_manager.utils import parallel
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from datetime import date
+    from uuid import UUID
+
+MAX_KEYS = 100
+NOTES_PER_BATCH = 20
+
+_STATE = ("product_id", "changes", "versions", "read_at", "trusts_changes", "basis", "cost", "closing_id")
+_MANY = Valuation.objects.filter(product_id__in=param("ids"))
+_FIND = {name: prepare(_MANY.only([*_STATE, name] if name else _STATE)) for name in (None, "costs", "books", "ledger")}
+_ONE = Valuation.objects.filter(product_id=param())
+_STORE = prepare(_ONE.update(**params(*Valuation.columns_except("product_id", "changes"))))
+_NOTE_CHANGE = prepare(_ONE.timestamp(param("version")).update(changes__update={param("source"): param("version")}))
+
+_BUCKET = ClosedStock.objects.filter(closing_id=param(), month=param(), bucket=param(), product_id__in=param("ids"))
+_FIND_CLOSED = {
+    name: prepare(_BUCKET.only(["product_id", "month", "versions", "product_costs", name]))
+    for name in ("costs", "books", "totals")
+}
+_INSERT_CLOSED = prepare(ClosedStock.objects.insert())
+
+
+def find_many(product_ids: Iterable[UUID], column: str | None = None) -> dict[UUID, Valuation]:
+    """Return the valuations that were ever made or noted. Of the packed columns, they have only this one.
+
+    Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
+    """
+    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND[column].all(ids=ids)}
+
+
+def store(row: Valuation) -> None:
+    """Replace a valuation, apart from its `changes`.
+
+    Consistency: the write level. Idempotent. Partition: (product_id).
+    """
+    _STORE.run(row)
+
+
+def note_change(product_ids: Iterable[UUID], source: str, version: int) -> None:
+    """Note that this version of a source is about to be written. The version is the write time, so the highest stays.
+
+    Consistency: the write level. Idempotent. Partitions: each (product_id).
+    """
+    for some in chunks.split(product_ids, NOTES_PER_BATCH):
+        shared_writes.send(_NOTE_CHANGE.part(product_id=key, version=version, source=source) for key in some)
+
+
+def _bucket_of(product_id: UUID) -> int:
+    """Products that follow each other in a scan share a bucket."""
+    return int((Murmur3Token.hash_fn(product_id.bytes) + 2**63) * BUCKETS // 2**64)
+
+
+def find_closed(months: Sequence[tuple[UUID, date]], product_ids: Iterable[UUID], column: str) -> list[ClosedStock]:
+    """Return these products' rows of these months, each with its closing's id, in their order and with one text.
+
+    Consistency: the read level. Idempotent. Partitions: each (closing_id, month, bucket).
+    """
+    buckets = defaultdict[int, list["UUID"]](list)
+    for product_id in product_ids:
+        buckets[_bucket_of(product_id)].append(product_id)
+    reads = [
+        partial(_FIND_CLOSED[column].all, closing_id=closing_id, month=month, bucket=bucket, ids=some)
+        for closing_id, month in months
+        for bucket, ids in buckets.items()
+        for some in chunks.split(ids, MAX_KEYS)
+    ]
+    return [row for some in chunks.split(reads, 8) for rows in parallel.run(*some, pool="closed stock") for row in rows]
+
+
+def insert_closed(row: ClosedStock) -> None:
+    """Store a product's closed month.
+
+    Consistency: the write level. Idempotent. Partition: (closing_id, month, bucket).
+    """
+    _INSERT_CLOSED.run(row.replace(bucket=_bucket_of(row.product_id)))

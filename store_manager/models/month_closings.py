@@ -1,0 +1,58 @@
+"""The closings of months. A closed month never changes, and later facts show on the first open day."""
+
+from __future__ import annotations
+
+from datetime import date, timedelta
+
+from cassandra.cqlengine import columns
+
+from store_manager.models.base import StoreModel
+from store_manager.models.frozen_columns import FrozenMap
+from store_manager.models.text_enums import TextEnum
+
+BOOK = "store"
+"""The only partition."""
+
+
+class ClosingAction(TextEnum):
+    """What a row of `MonthClosing` records."""
+
+    CLOSED = "CLOSED"
+    REOPENED = "REOPENED"
+    """Ends the newest valid closing, whose rows stay."""
+
+
+def next_month(month: date) -> date:
+    """Return the first day of the month after a day's."""
+    return (month.replace(day=1) + timedelta(days=31)).replace(day=1)
+
+
+class MonthClosing(StoreModel):
+    """A closing or a reopening, numbered in their order. Serves: which days are closed, and by whom.
+
+    Owned by LWT: a row is inserted if its number is free, and never changes. It is a closing's last write.
+
+    Partition size: about 12 rows a year.
+    """
+
+    __table_name__ = "month_closings"
+    __written_by__ = "store_manager.services.reports.month_closings"
+
+    book = columns.Text(partition_key=True)
+    number = columns.Integer(primary_key=True)
+    action = columns.Text()
+    closing_id = columns.UUID()
+    first_month = columns.Date()
+    month = columns.Date()
+    """The first day of the earliest month that it has figures of, and that of the last month that it closes."""
+    made_at = columns.DateTime()
+    made_by = columns.Text()
+    currency = columns.Text()
+    timezone = columns.Text()
+    set_up_days = FrozenMap(columns.Text(), columns.Date())
+    """The last day of each location's set-up, as the closing has used it."""
+
+    @property
+    def last_day(self) -> date:
+        """The last day that it closes."""
+        return next_month(self.month) - timedelta(days=1)

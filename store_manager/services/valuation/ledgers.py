@@ -1,0 +1,180 @@
+"""A product's facts, added up by day. A ledger remembers how far it has read each stock, and goes on from there."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, field
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+from store_manager.models.consignments import ConsignmentStatus
+from store_manager.models.stocks import Action
+from store_manager.models.valuations import PRODUCT_SOURCE, source_of_transfer
+from store_manager.money import ZERO
+from store_manager.services.indexes.sales_totals import EPOCH
+from store_manager.services.requests import long_reports
+from store_manager.services.stock import flows
+from store_manager.services.valuation import movements, rules
+from store_manager.services.valuation.movements import History, Reader
+from store_manager.services.valuation.rules import RECOUNTS, Facts, Figure, Move, NamedCost, Place
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from store_manager.models.former_costs import FormerCost
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import Movement, Stock
+    from store_manager.services.valuation.bases import Basis
+    from store_manager.services.valuation.movements import Documents
+
+BOOKING_PERIOD = timedelta(days=7)
+"""How long after the set-up its counts can be entered. A count that is dated further back could hide a theft."""
+
+_FIRST_COST_NOTE = "The product's first cost"
+"""Version 1.5.0 wrote a revaluation with this note. The product's own costs are the fact."""
+
+
+@dataclass
+class StockState:
+    """What the movements of one stock add up to."""
+
+    version: int = 0
+    on_hand: int = 0
+    sold_ahead: int = 0
+    stored_value: Decimal = ZERO
+    """The value of version 1.5.0, whose revaluations have only their difference to it."""
+    initial: dict[int, date] = field(default_factory=dict)
+    """The day of each version that is initial stock."""
+
+
+@dataclass
+class Ledger:
+    """The facts of one product. `transfers` has the units in transit of those that may have lost some."""
+
+    moves: list[Move] = field(default_factory=list)
+    revaluations: list[NamedCost] = field(default_factory=list)
+    stocks: dict[str, StockState] = field(default_factory=dict)
+    transfers: dict[UUID, int] = field(default_factory=dict)
+
+    def catch_up(self, stock: Stock, basis: Basis, documents: Documents) -> None:
+        """Add a stock's movements up to its version."""
+        location = stock.place.location
+        state = self.stocks.setdefault(location, StockState())
+        history = History(stock, after=state.version)
+        reader = Reader(history, basis, documents, state.initial)
+        for movement in map(history.get, range(state.version + 1, stock.version + 1)):
+            self._note_initial(movement, location, basis)
+            moves = reader.list_moves(movement)
+            self.moves += moves
+            self._note_sums(movement, location, basis)
+            if moves and moves[-1].place.is_transit:
+                self._note_transit(movement, documents)
+            if not movement.sequence % movements.PAGE_SIZE:
+                self.moves = rules.net(self.moves)
+                long_reports.advance()
+
+    def _note_initial(self, movement: Movement, location: str, basis: Basis) -> None:
+        """Note a recount of the set-up, or the count that begins a stock. All have the first one's day."""
+        is_by_hand = movement.movement_id == movement.operation_id and not movement.order_id
+        is_recount = movement.reason == Action.COUNT or (is_by_hand and movement.delta and not flows.is_undo(movement))
+        if not is_recount or movements.find_figure(movement) not in RECOUNTS:
+            return
+        day, last_day = basis.day_of(movement.dated_at), dict(basis.set_up_days)[location]
+        is_of_set_up = day <= last_day and basis.day_of(movement.created_at) - last_day <= BOOKING_PERIOD
+        if not (is_of_set_up or movement.reason == Action.COUNT):
+            return
+        own = rules.net(move for move in self.moves if move.place == (location, False))
+        if is_of_set_up or not any(move.units > 0 for move in own):
+            earlier_days = [move.day for move in own if move.figure is Figure.INITIAL_STOCK]
+            self.stocks[location].initial[movement.sequence] = min([day, *earlier_days])
+
+    def _note_sums(self, movement: Movement, location: str, basis: Basis) -> None:
+        state = self.stocks[location]
+        state.version = movement.sequence
+        state.on_hand += movement.delta
+        state.stored_value += movement.value_delta or ZERO
+        state.sold_ahead += movement.delta - movements.count_units(movement)
+        if state.sold_ahead < 0:  # version 1.3.0 had sold these units ahead as a surplus, without a record
+            self.moves.append(
+                Move(basis.day_of(movement.dated_at), Place(location), Figure.SURPLUSES, state.sold_ahead)
+            )
+            state.sold_ahead = 0
+        if movement.reason != Action.REVALUE:
+            return
+        if movement.cost_named:
+            self.revaluations.append(basis.name_cost(movement.created_at, *movement.cost_named))
+        elif state.on_hand and movement.note != _FIRST_COST_NOTE:
+            self.revaluations.append(basis.name_cost(movement.created_at, state.on_hand, state.stored_value))
+
+    def _note_transit(self, movement: Movement, documents: Documents) -> None:
+        transfer_id, route = movement.consignment_id, documents.find_route(movement.consignment_id)
+        self.transfers[transfer_id] = self.transfers.get(transfer_id, 0) - movement.delta
+        may_have_turned_up = route and route.closed_at and route.updated_at > route.closed_at
+        if not (self.transfers[transfer_id] or may_have_turned_up):
+            del self.transfers[transfer_id]
+
+    def list_facts(
+        self, product: Product, former: Sequence[FormerCost], noted: Iterable[str], basis: Basis, documents: Documents
+    ) -> tuple[Facts, dict[str, int]]:
+        """Return all facts, and the version of each source. `noted` are the sources with a noted change."""
+        self.moves = rules.net(self.moves)
+        versions = {location: state.version for location, state in self.stocks.items()}
+        versions[PRODUCT_SOURCE] = product.version
+        lost: list[Move] = []
+        closed_ids = {UUID(source[1:]) for source in noted if source[0] == "#" and source != PRODUCT_SOURCE}
+        for transfer in filter(None, map(documents.find_consignment, {*self.transfers, *closed_ids})):
+            transfer_id = transfer.head.consignment_id
+            versions[source_of_transfer(transfer_id)] = len(transfer.steps)
+            lost += movements.list_lost(transfer, product.product_id, basis)
+            is_over = transfer.head.status == ConsignmentStatus.CLOSED and not transfer.was_closed_by_hand
+            if is_over and self.transfers.get(transfer_id) == 0:
+                del self.transfers[transfer_id]
+        costs = _list_product_costs(product, former, basis)
+        return Facts([*self.moves, *lost], self.revaluations, costs, dict(basis.set_up_days)), versions
+
+    def pack(self) -> str:
+        """Return the ledger as JSON."""
+        moves = [
+            (day.toordinal(), *place, figure, units, paid, sold_on and sold_on.toordinal())
+            for day, place, figure, units, paid, sold_on in self.moves
+        ]
+        stocks = {location: list(vars(state).values()) for location, state in self.stocks.items()}
+        transfers = {key.hex: units for key, units in self.transfers.items()}
+        return json.dumps([moves, self.revaluations, stocks, transfers], default=str, separators=(",", ":"))
+
+    @classmethod
+    def unpack(cls, text: str) -> Ledger:
+        """Return the ledger that `pack` has made this text of."""
+        moves, revaluations, stocks, transfers = json.loads(text)
+        day_of, read_day = date.fromordinal, date.fromisoformat
+        return cls(
+            [
+                Move(day_of(day), Place(location, is_transit), Figure(figure), units, paid, sold_on and day_of(sold_on))
+                for day, location, is_transit, figure, units, paid, sold_on in moves
+            ],
+            [NamedCost(datetime.fromisoformat(at), read_day(day), cost) for at, day, cost in revaluations],
+            {
+                location: StockState(
+                    version,
+                    on_hand,
+                    sold_ahead,
+                    Decimal(value),
+                    {int(key): read_day(day) for key, day in initial.items()},
+                )
+                for location, (version, on_hand, sold_ahead, value, initial) in stocks.items()
+            },
+            {UUID(key): units for key, units in transfers.items()},
+        )
+
+
+def _list_product_costs(product: Product, former: Sequence[FormerCost], basis: Basis) -> list[NamedCost]:
+    """Return each cost that a product has had, with the moment from which it had it, oldest first."""
+    times = [EPOCH, *(one.held_until for one in former)]
+    costs = [*(one.cost for one in former), product.estimated_cost]
+    return [
+        basis.name_cost(at, product.price_per, cost)
+        for at, cost, before in zip(times, costs, [None, *costs], strict=False)
+        if cost is not None and cost != before
+    ]

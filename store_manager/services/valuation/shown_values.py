@@ -1,0 +1,117 @@
+"""The values that responses show beside stocks and movements. They never make a request fail, or wait for long."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from decimal import Decimal
+from fractions import Fraction
+from itertools import takewhile
+from typing import TYPE_CHECKING, NamedTuple
+
+import structlog
+
+from store_manager import money
+from store_manager.database import context
+from store_manager.errors import DatabaseUnavailable, ReportNotReady
+from store_manager.models.stocks import Action
+from store_manager.services.stock import balances
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.bases import Basis
+from store_manager.services.valuation.movements import Documents, History, Reader
+from store_manager.services.valuation.rules import FINE
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterator, Sequence
+    from uuid import UUID
+
+    from store_manager.models.stocks import Movement, Stock, StockPlace
+    from store_manager.services.valuation.rules import Costs, Move
+
+UNIT_COST_STEP = Decimal("0.0001")
+
+log = structlog.get_logger(__name__)
+
+
+class PresentCost(NamedTuple):
+    """A product's cost as of now; None if it is unknown."""
+
+    basis: Basis
+    cost: int | None
+
+    def value(self, units: int) -> Decimal | None:
+        """Return what these units are worth."""
+        return self.basis.value(units, self.cost)
+
+    def per(self, units: int) -> Decimal | None:
+        """Return the cost of these units as a unit cost. It is only shown or suggested."""
+        if self.cost is None:
+            return None
+        return money.round_to_step(Fraction(self.cost * units, FINE) * Fraction(self.basis.to_money(1)), UNIT_COST_STEP)
+
+
+@contextmanager
+def _unless_unavailable() -> Iterator[None]:
+    """Allow half of the request's time. The first valuation of a long history may need more, and then goes on."""
+    left_s = context.remaining_s()
+    try:
+        with context.deadline(left_s / 2) if left_s else context.statements():
+            yield
+    except (DatabaseUnavailable, ReportNotReady) as error:
+        log.info("value_not_shown", reason=error.message)
+
+
+def find_costs(product_ids: Collection[UUID]) -> dict[UUID, PresentCost]:
+    """Return the present cost of each product. One that can't be read in time is unknown."""
+    basis, rows = Basis.of(), {}
+    with _unless_unavailable():
+        rows = valuations.find(product_ids, basis)
+    return {key: PresentCost(basis, rows[key].cost if key in rows else None) for key in product_ids}
+
+
+def value_stocks(stocks: Sequence[Stock]) -> list[Stock]:
+    """Return these stocks, each with its units times its product's cost as its `value`."""
+    costs = find_costs({stock.place.product_id for stock in stocks if stock.version})
+    return [
+        one.replace(value=costs[one.place.product_id].value(one.on_hand) if one.version else None) for one in stocks
+    ]
+
+
+def value_movements(place: StockPlace, movements: Sequence[Movement]) -> list[Movement]:
+    """Return these movements of a stock, each with its derived `value_delta`."""
+    basis, values = Basis.of(), dict[int, Decimal | None]()
+    with _unless_unavailable():
+        costs = valuations.find_costs([place.product_id], basis)[place.product_id]
+        stock = balances.get(*place)
+        stock.version = max([stock.version, *(one.sequence for one in movements)])  # a replica may be behind
+        history = History(stock, after=min((one.sequence for one in movements), default=1) - 1, known=movements)
+        reader = Reader(history, basis, Documents(), {})
+        for movement in movements:
+            if movement.reason == Action.REVALUE:
+                values[movement.sequence] = _value_revaluation(movement, history, costs, basis)
+            elif costs.first is not None:
+                moves = (move for move in reader.list_moves(movement) if not move.place.is_transit)
+                values[movement.sequence] = sum(
+                    (value_move(move, costs, basis) or money.ZERO for move in moves), basis.to_money(0)
+                )
+    return [
+        one.replace(value_delta=values.get(one.sequence), opening_value=None, correction_value=None)
+        for one in movements
+    ]
+
+
+def value_move(move: Move, costs: Costs, basis: Basis) -> Decimal | None:
+    """Return what was paid for a move, or else its units at their day's cost."""
+    if move.paid is not None:
+        return basis.to_money(move.paid)
+    return basis.value(move.units, costs.on(move.sold_on or move.day))
+
+
+def _value_revaluation(revaluation: Movement, history: History, costs: Costs, basis: Basis) -> Decimal | None:
+    """Return what the units that this stock had gain over their day's cost."""
+    days_cost = costs.on(basis.day_of(revaluation.created_at))
+    if not revaluation.cost_named or days_cost is None:
+        stored: Decimal | None = revaluation.value_delta
+        return stored
+    later = takewhile(lambda one: one.sequence > revaluation.sequence, history.walk_back())
+    on_hand = history.stock.on_hand - sum(one.delta for one in later)
+    return basis.value(on_hand, basis.to_cost(*revaluation.cost_named) - days_cost)
