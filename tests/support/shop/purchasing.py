@@ -8,6 +8,7 @@ from store_manager.maintenance.audit.purchasing import ConsignmentCheck
 from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.stock import balances
+from store_manager.services.valuation import shown_values
 from tests.support.shop import shops
 
 
@@ -23,7 +24,10 @@ def item(product_id, quantity, **more):
 def held(product_id, location="main"):
     """Return the units on hand and their value."""
     stock = balances.find(UUID(str(product_id)), location, serial=True)
-    return (stock.on_hand, stock.value if stock.value is None else f"{stock.value:.2f}") if stock else (0, None)
+    if stock is None:
+        return 0, None
+    [shown] = shown_values.value_stocks([stock])
+    return shown.on_hand, None if shown.value is None else f"{shown.value:.2f}"
 
 
 def new_supplier(api, **values):
