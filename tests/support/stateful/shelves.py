@@ -16,7 +16,6 @@ from uuid import uuid4
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.services.orders import crash_recovery
-from store_manager.services.stock import cost_adjustments
 from tests.support.crashes import CrashError
 from tests.support.shop.owners import made
 from tests.support.stateful import books
@@ -459,8 +458,7 @@ class Staff:
         with patch.object(order_rows, "complete_sale", side_effect=CrashError) as planted:
             assert self.send("POST", "/sales", **sale).status_code >= 500
         order_id = planted.call_args.args[0].head.order_id
-        with cost_adjustments.propagating_late_costs():  # a server leaves them to the next round of its recovery
-            crash_recovery.finish_placing(order_id, pending_before=clocks.now() + timedelta(hours=1))
+        crash_recovery.finish_placing(order_id, pending_before=clocks.now() + timedelta(hours=1))
 
     def sell_anyway_at_an_older_till(self):
         """It books units `for_sale` first. They are on offer until they are sold, corrected or counted."""
