@@ -12,6 +12,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from decimal import Decimal
 
+    from store_manager.models.stocks import Movement
+
 UNDO_REASON = MovementReason.CORRECTION
 UNDO_NOTE = "Taken back: "
 """The reason of a movement that undoes another one, and how its note begins."""
@@ -121,9 +123,9 @@ def flow_of(reason: str | None, delta: int) -> Flow:
     return Flow.PURCHASES if reason == MovementReason.RECEIVED else Flow.SURPLUSES
 
 
-def may_change_costs(movement: MovementColumns) -> bool:
-    """Tell whether a movement may change a cost or an earlier day. Units that merely leave today change neither."""
-    if movement.happened_at:
+def may_change_costs(movement: Movement) -> bool:
+    """Tell whether a movement begins a stock, or may change a cost or an earlier day. Sales of today do not."""
+    if movement.happened_at or movement.sequence == 1:
         return True
     if movement.order_id:
         return movement.reason in (Action.RETURN, MovementReason.DAMAGED)

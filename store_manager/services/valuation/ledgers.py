@@ -76,19 +76,29 @@ class Ledger:
                 long_reports.advance()
 
     def _note_initial(self, movement: Movement, location: str, basis: Basis) -> None:
-        """Note a recount of the set-up, or the count that begins a stock. All have the first one's day."""
         is_by_hand = movement.movement_id == movement.operation_id and not movement.order_id
         is_recount = movement.reason == Action.COUNT or (is_by_hand and movement.delta and not flows.is_undo(movement))
         if not is_recount or movements.find_figure(movement) not in RECOUNTS:
             return
-        day, last_day = basis.day_of(movement.dated_at), dict(basis.set_up_days)[location]
-        is_of_set_up = day <= last_day and basis.day_of(movement.created_at) - last_day <= BOOKING_PERIOD
-        if not (is_of_set_up or movement.reason == Action.COUNT):
-            return
+        is_count = movement.reason == Action.COUNT
+        if day := self.find_initial_day(location, movement.dated_at, movement.created_at, basis, is_count=is_count):
+            self.stocks[location].initial[movement.sequence] = day
+
+    def find_initial_day(
+        self, location: str, dated_at: datetime, booked_at: datetime, basis: Basis, *, is_count: bool
+    ) -> date | None:
+        """Return the day of a stock's initial stock if a further recount belongs to it, and otherwise None.
+
+        A recount of the set-up does, and so does the count that begins a stock. All have the first one's day.
+        """
+        day, last_day = basis.day_of(dated_at), dict(basis.set_up_days)[location]
+        is_of_set_up = day <= last_day and basis.day_of(booked_at) - last_day <= BOOKING_PERIOD
+        if not (is_of_set_up or is_count):
+            return None
         own = rules.net(move for move in self.moves if move.place == (location, False))
-        if is_of_set_up or not any(move.units > 0 for move in own):
-            earlier_days = [move.day for move in own if move.figure is Figure.INITIAL_STOCK]
-            self.stocks[location].initial[movement.sequence] = min([day, *earlier_days])
+        if not is_of_set_up and any(move.units > 0 for move in own):
+            return None
+        return min([day, *(move.day for move in own if move.figure is Figure.INITIAL_STOCK)])
 
     def _note_sums(self, movement: Movement, location: str, basis: Basis) -> None:
         state = self.stocks[location]

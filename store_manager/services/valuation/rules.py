@@ -205,7 +205,7 @@ def _name_costs(facts: Facts, moves: Mapping[date, list[Move]]) -> tuple[int | N
     return min(known)[2] if known else None, revaluations
 
 
-def _settle_recounts(moves: list[Move]) -> list[Move]:
+def settle_recounts(moves: list[Move]) -> list[Move]:
     """Set what a day has found at a place against what it has missed or lost there. The rest is a surplus."""
     found = Counter[Place]()
     others = []
@@ -242,7 +242,7 @@ class _Fold:
     def add_day(self, day: date, moves: list[Move], revaluation: int | None) -> None:
         """Average the units on hand with those that bring a value, move all units at that cost, and then revalue."""
         former_cost = self.cost
-        own_values = [(move, self._find_own_value(move)) for move in _settle_recounts(moves)]
+        own_values = [(move, self._find_own_value(move)) for move in settle_recounts(moves)]
         if brought := [(move.units, own) for move, own in own_values if move.units > 0 and own is not None]:
             on_hand = sum(units for units in self.held.values() if units > 0)
             pooled = on_hand * self.cost + sum(own for _, own in brought)

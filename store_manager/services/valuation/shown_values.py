@@ -21,7 +21,7 @@ from store_manager.services.valuation.movements import Documents, History, Reade
 from store_manager.services.valuation.rules import FINE
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator, Sequence
+    from collections.abc import Collection, Container, Iterator, Sequence
     from uuid import UUID
 
     from store_manager.models.stocks import Movement, Stock, StockPlace
@@ -37,6 +37,8 @@ class PresentCost(NamedTuple):
 
     basis: Basis
     cost: int | None
+    sources: Container[str] = ()
+    """Among them are the locations at which the product has a stock."""
 
     def value(self, units: int) -> Decimal | None:
         """Return what these units are worth."""
@@ -50,7 +52,7 @@ class PresentCost(NamedTuple):
 
 
 @contextmanager
-def _unless_unavailable() -> Iterator[None]:
+def unless_unavailable() -> Iterator[None]:
     """Allow half of the request's time. The first valuation of a long history may need more, and then goes on."""
     left_s = context.remaining_s()
     try:
@@ -63,40 +65,50 @@ def _unless_unavailable() -> Iterator[None]:
 def find_costs(product_ids: Collection[UUID]) -> dict[UUID, PresentCost]:
     """Return the present cost of each product. One that can't be read in time is unknown."""
     basis, rows = Basis.of(), {}
-    with _unless_unavailable():
+    with unless_unavailable():
         rows = valuations.find(product_ids, basis)
-    return {key: PresentCost(basis, rows[key].cost if key in rows else None) for key in product_ids}
+    return dict.fromkeys(product_ids, PresentCost(basis, None)) | {
+        key: PresentCost(basis, row.cost, row.versions) for key, row in rows.items()
+    }
 
 
 def value_stocks(stocks: Sequence[Stock]) -> list[Stock]:
-    """Return these stocks, each with its units times its product's cost as its `value`."""
+    """Return these stocks, each with its units times its product's cost as its `value`. Whole packs have none."""
     costs = find_costs({stock.place.product_id for stock in stocks if stock.version})
-    return [
-        one.replace(value=costs[one.place.product_id].value(one.on_hand) if one.version else None) for one in stocks
-    ]
+
+    def value(stock: Stock) -> Decimal | None:
+        cost = costs.get(stock.place.product_id)
+        return cost.value(stock.on_hand) if cost and stock.place.location in cost.sources else None
+
+    return [stock.replace(value=value(stock)) for stock in stocks]
 
 
 def value_movements(place: StockPlace, movements: Sequence[Movement]) -> list[Movement]:
     """Return these movements of a stock, each with its derived `value_delta`."""
-    basis, values = Basis.of(), dict[int, Decimal | None]()
-    with _unless_unavailable():
-        costs = valuations.find_costs([place.product_id], basis)[place.product_id]
-        stock = balances.get(*place)
-        stock.version = max([stock.version, *(one.sequence for one in movements)])  # a replica may be behind
-        history = History(stock, after=min((one.sequence for one in movements), default=1) - 1, known=movements)
-        reader = Reader(history, basis, Documents(), {})
-        for movement in movements:
-            if movement.reason == Action.REVALUE:
-                values[movement.sequence] = _value_revaluation(movement, history, costs, basis)
-            elif costs.first is not None:
-                moves = (move for move in reader.list_moves(movement) if not move.place.is_transit)
-                values[movement.sequence] = sum(
-                    (value_move(move, costs, basis) or money.ZERO for move in moves), basis.to_money(0)
-                )
+    values = {one.sequence: one.amount for one in movements if one.amount is not None and not one.consignment_id}
+    if others := [one for one in movements if one.sequence not in values]:
+        with unless_unavailable():
+            values |= _derive_values(place, others)
     return [
         one.replace(value_delta=values.get(one.sequence), opening_value=None, correction_value=None)
         for one in movements
     ]
+
+
+def _derive_values(place: StockPlace, movements: list[Movement]) -> Iterator[tuple[int, Decimal | None]]:
+    basis, versions = Basis.of(), [movement.sequence for movement in movements]
+    costs = valuations.find_costs([place.product_id], basis)[place.product_id]
+    stock = balances.get(*place)
+    stock.version = max(stock.version, *versions)  # a replica may be behind
+    history = History(stock, after=min(versions) - 1, known=movements)
+    reader = Reader(history, basis, Documents(), {})
+    for movement in movements if costs.first is not None else ():
+        if movement.reason == Action.REVALUE:
+            yield movement.sequence, _value_revaluation(movement, history, costs, basis)
+        else:
+            moves = (move for move in reader.list_moves(movement) if not move.place.is_transit)
+            values = (value_move(move, costs, basis) or money.ZERO for move in moves)
+            yield movement.sequence, sum(values, basis.to_money(0))
 
 
 def value_move(move: Move, costs: Costs, basis: Basis) -> Decimal | None:
