@@ -23,6 +23,7 @@ from store_manager.models.stocks import Action
 from store_manager.services.indexes import consignment_listings
 from store_manager.services.stock import consignment_moves, late_costs
 from store_manager.services.stock.flows import arrival_id_of
+from store_manager.services.stock.lots import share_of
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -98,9 +99,12 @@ def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
 
 
 def _value_moved(row: ConsignmentRow, item: ConsignmentRow, moved: consignment_moves.Moved) -> Decimal | None:
-    """Return what has left. Goods that go back to their supplier keep their cost, also from a stock without a value."""
-    all_went_back = row.action != StepAction.DISPATCH and moved.units == item.requested
-    return item.value if all_went_back and moved.value is None else moved.value
+    """Return what has left. If a sale came first, the credit for the fewer units that go back is unknown."""
+    if moved.value is not None or item.value is None:
+        return moved.value
+    if row.action == StepAction.DISPATCH:
+        return share_of(item.value, moved.units, item.requested)
+    return item.value if moved.units == item.requested else None
 
 
 def operation_id_of(step: Step, item: ConsignmentRow) -> UUID:

@@ -186,22 +186,28 @@ def _name_costs(facts: Facts, moves: Mapping[date, list[Move]]) -> tuple[int | N
     or a revaluation during the set-up. Failing that, it is the earliest cost that is known.
     """
     first_day = min(moves, default=date.max)
-    first_moves = moves.get(first_day, [])
-    set_up_until = max((facts.set_up_days.get(move.place.location, date.min) for move in first_moves), default=date.max)
-    is_bought = any(move.paid is not None for move in first_moves)
-    if is_bought and not any(move.units > 0 and move.paid is None for move in first_moves):
-        set_up_until = date.min  # no unit has the first cost, so a revaluation would be lost on it
+    first_places = {move.place.location for move in moves.get(first_day, [])}
+    set_up_until = max((facts.set_up_days.get(location, date.min) for location in first_places), default=date.max)
     in_time = [named for named in facts.revaluations if named.day <= set_up_until]
     in_time += [named for named in facts.product_costs if named.day <= max(first_day, set_up_until)]
-    revaluations = {named.day: named.cost for named in sorted(facts.revaluations) if named.day > set_up_until}
+    every = [move for of_day in moves.values() for move in of_day]
+    bought = [move for move in every if move.paid is not None and move.units > 0]
+    bought_on = min((move.day for move in bought), default=date.max)
+    begins_counted = any(move.figure is Figure.INITIAL_STOCK and move.day <= bought_on for move in every)
+    # A stock that began with a delivery has no units at the first cost, so a revaluation in set-up must also revalue.
+    revalued_from = date.max if begins_counted else bought_on
+    revaluations = {
+        named.day: named.cost
+        for named in sorted(facts.revaluations)
+        if named.day > set_up_until or named.day >= revalued_from
+    }
     if in_time:
         return max(in_time).cost, revaluations
     known = [(day, 1, cost) for day, cost in revaluations.items()]
     known += {named.day: (named.day, 2, named.cost) for named in sorted(facts.product_costs)}.values()
-    for day, of_day in moves.items():
-        if bought := [move for move in of_day if move.units > 0 and move.paid is not None]:
-            paid = sum(move.paid or 0 for move in bought)
-            known.append((day, 0, divide(paid * FINE, sum(move.units for move in bought))))
+    if first_bought := [move for move in bought if move.day == bought_on]:
+        paid_first = sum(move.paid or 0 for move in first_bought)
+        known.append((bought_on, 0, divide(paid_first * FINE, sum(move.units for move in first_bought))))
     return min(known)[2] if known else None, revaluations
 
 
