@@ -1,13 +1,23 @@
-"""The rows of the closings of months."""
+"""The rows of the closings of months, and the journal's sums that they have frozen."""
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from store_manager.dao import conditional
-from store_manager.database.queries import prepare
-from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing
+from store_manager.database.queries import param, params, prepare
+from store_manager.models.month_closings import BOOK, ClosedMoney, ClosingAction, MonthClosing
+
+if TYPE_CHECKING:
+    from datetime import date
+    from uuid import UUID
 
 _LIST = prepare(MonthClosing.objects.filter(book=BOOK))
 _INSERT = prepare(MonthClosing.objects.if_not_exists().insert())
+_INSERT_MONEY = prepare(ClosedMoney.objects.insert())
+_LIST_MONEY = prepare(
+    ClosedMoney.objects.filter(**params("closing_id", "location"), day__gte=param("first"), day__lte=param("last"))
+)
 
 
 def list_all(*, serial: bool = False) -> list[MonthClosing]:
@@ -39,3 +49,19 @@ def insert(row: MonthClosing) -> bool:
         return (row.number, row.closing_id, row.made_at) in stored
 
     return conditional.apply(lambda: _INSERT.run(row), is_stored)
+
+
+def insert_money(row: ClosedMoney) -> None:
+    """Write the sum of a day.
+
+    Consistency: the write level. Idempotent. Partition: (closing_id, location).
+    """
+    _INSERT_MONEY.run(row)
+
+
+def list_money(closing_id: UUID, location: str, first: date, last: date) -> list[ClosedMoney]:
+    """Return a closing's sums from the `first` day to the `last` one, oldest first.
+
+    Consistency: the read level. Idempotent. Partition: (closing_id, location).
+    """
+    return _LIST_MONEY.all(closing_id=closing_id, location=location, first=first, last=last)

@@ -32,7 +32,7 @@ from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, 
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
-from store_manager.models.month_closings import MonthClosing
+from store_manager.models.month_closings import ClosedMoney, MonthClosing
 from store_manager.models.order_addresses import OrderAddress
 from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.orders import (
@@ -78,6 +78,7 @@ Order = OrderRow
 MODELS: tuple[type[StoreModel], ...] = (
     MonthClosing,  # first, so that a backup has all that its closings have read
     ClosedStock,
+    ClosedMoney,
     Product,
     ProductListing,
     ProductListingDirectory,
@@ -174,6 +175,7 @@ __all__ = [
     "CategoryName",
     "Change",
     "Claim",
+    "ClosedMoney",
     "ClosedStock",
     "ConfirmedLayout",
     "ConsignmentListing",

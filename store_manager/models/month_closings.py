@@ -55,4 +55,30 @@ class MonthClosing(StoreModel):
     @property
     def last_day(self) -> date:
         """The last day that it closes."""
-        return next_month(self.month) - timedelta(days=1)
+        return self.first_open_day - timedelta(days=1)
+
+    @property
+    def first_open_day(self) -> date:
+        """The day on which later facts of its months show."""
+        return next_month(self.month)
+
+
+class ClosedMoney(StoreModel):
+    """The journal's sum of a closed day. Serves: takings, taxes and the journal of closed days, and the audit.
+
+    Plain writes, before the `MonthClosing` that makes them valid. A row never changes afterwards.
+
+    Partition size: 1 row of about 1 kB for each day with bookings. A first closing may have years of them.
+    """
+
+    __table_name__ = "closed_money"
+
+    closing_id = columns.UUID(partition_key=True)
+    location = columns.Text(partition_key=True)
+    """A location, whose time zone gave the days, or `all` with the days of the main location."""
+    day = columns.Date(primary_key=True)
+    figures = columns.Text()
+    corrections = columns.Text()
+    """Only on a closing's first day: what was booked for earlier months after they had been closed."""
+    totals = columns.Text()
+    """Only on its last day: the running totals at the end. The three texts are `Figures`, like the journal's sums."""

@@ -32,6 +32,7 @@ from store_manager.services.system import leases
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from datetime import date, tzinfo
     from decimal import Decimal
 
     from store_manager.models.journal import JournalSum
@@ -65,6 +66,15 @@ def list_days(start: datetime, end: datetime) -> list[JournalSum]:
     if end > clocks.now() + periods.DAY:
         end = min(end, clock_reset_rows.find_latest_date() + periods.DAY)
     return journal_rows.find_sums(Length.DAY, first_day.start, end)
+
+
+def list_local_days(first: date, last: date, timezone: tzinfo) -> list[date]:
+    """Return those days of a time zone, from the `first` to the `last`, that may have bookings."""
+    if last < first:
+        return []
+    rows = list_days(clocks.bounds_of_day(first, timezone)[0], clocks.bounds_of_day(last, timezone)[1])
+    days = {clocks.day_of(edge, timezone) for row in rows for edge in (row.start, row.start + periods.DAY)}
+    return sorted(day for day in days if first <= day <= last)
 
 
 def walk(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:

@@ -45,7 +45,7 @@ _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/
 
 _OF_CARD_KEYS = ("opening", "void", "write_off", "payment", "correction")
 """The kinds of documents that the key of a card's operation begins with. A payout's key is its id."""
-DOCUMENTS = ("day", "stock", "stock_correction", "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
+DOCUMENTS = ("day", "stock", "stock_correction", "money_correction", "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
 """What a document's name can begin with. Each has a title in the texts."""
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"

@@ -1,0 +1,167 @@
+"""The money's part of a closing: the journal's sums of each day, which no later booking changes.
+
+Invariant: the closed days and the corrections on the first open day add up to all bookings of the closed months.
+
+Each location is frozen in the days of its own time zone, and the whole chain in those of the main location.
+"""
+
+from __future__ import annotations
+
+from datetime import date, timedelta
+from functools import cache
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import month_closings as closing_rows
+from store_manager.models.journal import Figures
+from store_manager.models.locations import ALL, MAIN
+from store_manager.models.month_closings import ClosedMoney
+from store_manager.services.money import journal
+from store_manager.services.requests import long_reports
+from store_manager.services.shop import locations, regions
+from store_manager.settings import in_use
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+    from datetime import datetime, tzinfo
+    from uuid import UUID
+
+    from store_manager.models.month_closings import MonthClosing
+    from store_manager.services.reports.sales import DayRange
+
+
+def list_timezones() -> dict[str, tzinfo]:
+    """Return the time zone of each location, and that of `ALL`."""
+    timezones = locations.list_timezones(regions.timezone_of(in_use.get()))
+    return timezones | {ALL: timezones[MAIN]}
+
+
+def list_rows(
+    closing_id: UUID, former: MonthClosing | None, last_day: date, timezones: Mapping[str, tzinfo]
+) -> Iterator[ClosedMoney]:
+    """Yield each location's days after the `former` closing. Only the last day has a row if it has no figures."""
+    sum_bookings = cache(journal.total)  # the locations of one time zone share the sums
+    first_day = former.first_open_day if former else date.min
+    for location, timezone in timezones.items():
+        start = clocks.bounds_of_day(first_day, timezone)[0]
+        totals = read_totals(former, location) if former else Figures()
+        late = subtract(sum_bookings(journal.FIRST_TIME, start).at(location), totals) if former else Figures()
+        days = {last_day, *journal.list_local_days(first_day, last_day, timezone), *([first_day] if late else [])}
+        for day in sorted(days):
+            long_reports.advance()
+            figures = sum_bookings(*clocks.bounds_of_day(day, timezone)).at(location)
+            corrections = late if day == first_day else Figures()
+            totals.add_all(figures).add_all(corrections)
+            if figures or corrections or day == last_day:
+                yield ClosedMoney(
+                    closing_id=closing_id,
+                    location=location,
+                    day=day,
+                    figures=figures.encode(),
+                    corrections=corrections.encode() if corrections else None,
+                    totals=totals.encode() if day == last_day else None,
+                )
+
+
+def store(closing_id: UUID, former: MonthClosing | None, last_day: date, timezones: Mapping[str, tzinfo]) -> date:
+    """Store the rows of `list_rows`, and return the earliest month among them."""
+    earliest = last_day
+    for row in list_rows(closing_id, former, last_day, timezones):
+        closing_rows.insert_money(row)
+        earliest = min(earliest, row.day)
+    return earliest.replace(day=1)
+
+
+def has_all_bookings(closing: MonthClosing, timezones: Mapping[str, tzinfo]) -> bool:
+    """Tell whether no booking for a closing's months has arrived since its rows were made."""
+    sum_bookings = cache(journal.total)
+    for location, timezone in timezones.items():
+        end = clocks.bounds_of_day(closing.last_day, timezone)[1]
+        if sum_bookings(journal.FIRST_TIME, end).at(location) != read_totals(closing, location):
+            return False
+    return True
+
+
+def read_totals(closing: MonthClosing, location: str) -> Figures:
+    """Return the running totals at a closing's end. A location that was added later has none."""
+    rows = closing_rows.list_money(closing.closing_id, location, closing.last_day, closing.last_day)
+    return Figures.decode(rows[0].totals) if rows else Figures()
+
+
+def sum_rows(rows: list[ClosedMoney]) -> Figures:
+    """Return the sum of closed days, with their corrections."""
+    whole = Figures()
+    for row in rows:
+        whole.add_all(Figures.decode(row.figures))
+        whole.add_all(Figures.decode(row.corrections or "{}"))
+    return whole
+
+
+def subtract(figures: Figures, other: Figures) -> Figures:
+    """Return the difference of two sums."""
+    return Figures(figures).add_all({key: -amount for key, amount in other.items()})
+
+
+class MoneyBooks:
+    """The money of some days. Closed days come from their closings, and open days from the journal.
+
+    The methods that add up bookings raise `ReportNotReady`.
+    """
+
+    def __init__(self, days: DayRange, closings: list[MonthClosing]) -> None:
+        self.days = days
+        self.closings = closings
+        self.first_open_day = closings[-1].first_open_day if closings else date.min
+
+    @classmethod
+    def read(cls, days: DayRange) -> MoneyBooks:
+        """Return the books of these days, with the closings that are valid now."""
+        return cls(days, closing_rows.list_valid())
+
+    def total(self) -> Figures:
+        """Return the sum of the days, with the corrections that show on them."""
+        days = self.days
+        whole = sum_rows(self._list_closed_rows())
+        if days.end < self.first_open_day:
+            return whole
+        if self.closings and days.start <= self.first_open_day:
+            whole.add_all(self.find_corrections(self.closings[-1]))
+        start = clocks.bounds_of_day(max(days.start, self.first_open_day), days.timezone)[0]
+        return whole.add_all(journal.total(start, days.bounds[1]).at(days.location))
+
+    def sum_by_day(self) -> dict[date, Figures]:
+        """Return each day's own bookings, without corrections."""
+        days = self.days
+        sums = {row.day: Figures.decode(row.figures) for row in self._list_closed_rows()}
+        for day in journal.list_local_days(max(days.start, self.first_open_day), days.end, days.timezone):
+            sums[day] = journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location)
+        return sums
+
+    def list_corrected(self) -> list[MonthClosing]:
+        """Return the closings whose corrections show on these days."""
+        return [closing for closing in self.closings if self.days.start <= closing.first_open_day <= self.days.end]
+
+    def find_corrections(self, closing: MonthClosing) -> Figures:
+        """Return what shows on the day after a closing as corrections of earlier months."""
+        location, day = self.days.location, closing.first_open_day
+        following = next((one for one in self.closings if one.number > closing.number), None)
+        if following:
+            rows = closing_rows.list_money(following.closing_id, location, day, day)
+            return Figures.decode(rows[0].corrections or "{}") if rows else Figures()
+        end = clocks.bounds_of_day(closing.last_day, self.days.timezone)[1]
+        return subtract(journal.total(journal.FIRST_TIME, end).at(location), read_totals(closing, location))
+
+    def find_day(self, at: datetime, received_at: datetime | None) -> date:
+        """Return the day on which a booking shows: its own, or the first one that was open when it arrived."""
+        day = clocks.day_of(at, self.days.timezone)
+        closed_before = (one for one in self.closings if received_at and one.made_at < received_at)
+        return max([day, *(closing.first_open_day for closing in closed_before)])
+
+    def _list_closed_rows(self) -> list[ClosedMoney]:
+        days = self.days
+        return [
+            row
+            for closing in self.closings
+            if closing.first_month <= days.end and days.start <= closing.last_day
+            for row in closing_rows.list_money(closing.closing_id, days.location, days.start, days.end)
+        ]

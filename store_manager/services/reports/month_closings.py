@@ -1,0 +1,234 @@
+"""Closes and reopens months, for the stock and the money together.
+
+Invariant: a valid closing has all its rows, and follows the valid closing before it.
+
+A closing writes its rows under a new id, and last of all takes the next number of the log. So a crash or a race leaves
+only rows that nobody reads.
+"""
+
+from __future__ import annotations
+
+from datetime import date, timedelta
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import NAMESPACE_OID, uuid4, uuid5
+
+from cassandra import ConsistencyLevel
+
+from store_manager import clocks
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import month_closings as closing_rows
+from store_manager.dao import valuations as valuation_rows
+from store_manager.database import context
+from store_manager.errors import Conflict, Contended, NotFound
+from store_manager.models.changes import CHANGED, LOCATION
+from store_manager.models.locations import ALL, MAIN
+from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, next_month
+from store_manager.services.access import callers
+from store_manager.services.indexes import change_log
+from store_manager.services.indexes.sales_sums import SAFE_LEVELS
+from store_manager.services.money import journal
+from store_manager.services.reports import closed_money
+from store_manager.services.requests import long_reports, outcomes
+from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
+from store_manager.services.valuation import closed_stock, packing, valuations
+from store_manager.services.valuation.bases import Basis
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.journal import Figures
+
+MAX_ATTEMPTS = 3
+"""How often a closing begins, if late sales or other closings keep arriving."""
+
+
+class Closing(NamedTuple):
+    """A closing, and the reopening that has ended it."""
+
+    closed: MonthClosing
+    reopened: MonthClosing | None
+
+
+class ClosedFigures(NamedTuple):
+    """A `Closing` with the chain's stock at its end, and the money of its months."""
+
+    closed: MonthClosing
+    reopened: MonthClosing | None
+    closing_stock: Decimal
+    money: Figures
+
+
+def list_closings() -> list[Closing]:
+    """Return all closings, also the reopened ones, newest first."""
+    return _pair(closing_rows.list_all())
+
+
+def _pair(log: list[MonthClosing]) -> list[Closing]:
+    reopenings = {row.closing_id: row for row in log if row.action == ClosingAction.REOPENED}
+    return [Closing(row, reopenings.get(row.closing_id)) for row in reversed(log) if row.action == ClosingAction.CLOSED]
+
+
+def _list_valid(log: list[MonthClosing]) -> list[MonthClosing]:
+    """Return the closings that were not reopened, newest first."""
+    return [closing.closed for closing in _pair(log) if not closing.reopened]
+
+
+def _get(log: list[MonthClosing], closing_id: UUID) -> Closing:
+    for closing in _pair(log):
+        if closing.closed.closing_id == closing_id:
+            return closing
+    raise NotFound(f"There is no closing {closing_id}.")
+
+
+def find_closed_until() -> date | None:
+    """Return the last closed day."""
+    return max((closing.last_day for closing in closing_rows.list_valid()), default=None)
+
+
+def is_provisional(last_day: date) -> bool:
+    """Tell whether a report up to this day has open days, whose figures can still change."""
+    closed_until = find_closed_until()
+    return closed_until is None or last_day > closed_until
+
+
+def find_running_month() -> date:
+    """Return the earliest month that can't be closed yet: a location is still in it, or its sales may be in flight."""
+    moment = clocks.now() - valuations.IN_FLIGHT
+    return min(clocks.day_of(moment, timezone) for timezone in closed_money.list_timezones().values()).replace(day=1)
+
+
+def find_next_month(closed_until: date | None) -> date | None:
+    """Return the oldest month that can be closed now. The very first is that of the store's start or first booking."""
+    if closed_until:
+        month = next_month(closed_until)
+    else:
+        now, timezone = clocks.now(), closed_money.list_timezones()[MAIN]
+        began_at = metadata_rows.find_creation_time() or now
+        for position, _ in journal.walk(journal.FIRST_TIME, min(began_at, now)):
+            began_at = position.at
+            break
+        month = clocks.day_of(began_at, timezone).replace(day=1)
+    return month if month < find_running_month() else None
+
+
+def close(month: date) -> tuple[MonthClosing, bool]:
+    """Close a month and the open ones before it. Return the closing that has the month, and whether it is new.
+
+    Raises `Conflict` if the month is not over, `UpgradeUnfinished`, `OperationNotAllowed`, and `Contended`. After
+    `ReportNotReady`, the closing goes on for as long as the caller repeats the call.
+    """
+    locations.require_everywhere()
+    upgrades.require_finished("Closing a month")
+    if month >= find_running_month():
+        raise Conflict(f"{month:%Y-%m} can be closed a few minutes after it has ended at every location.")
+    level = context.current().read_level
+    with context.statements(read_level=level if level in SAFE_LEVELS else ConsistencyLevel.LOCAL_QUORUM):
+        for _ in range(MAX_ATTEMPTS):
+            log = closing_rows.list_all(serial=True)
+            if covering := [closing for closing in _list_valid(log) if closing.month >= month]:
+                return covering[-1], False
+            if closing := _try_to_close(month, len(log) + 1, callers.caller_name()):
+                return closing, True
+    raise Contended(f"Late sales of {month:%Y-%m} are still arriving. Close it when the tills have sent them all.")
+
+
+@long_reports.resumable
+def _try_to_close(month: date, number: int, made_by: str | None) -> MonthClosing | None:
+    """Return the closing with this number, or None if a late booking or another entry of the log came between."""
+    former = next(reversed(closing_rows.list_valid()), None)
+    basis = Basis.of(shop.read())
+    timezones = closed_money.list_timezones()
+    closing = MonthClosing(
+        book=BOOK,
+        number=number,
+        action=ClosingAction.CLOSED,
+        closing_id=uuid4(),
+        month=month,
+        made_by=made_by,
+        currency=basis.currency,
+        timezone=str(basis.timezone),
+        set_up_days=dict(basis.set_up_days),
+    )
+    with outcomes.preparing():
+        first_of_money = closed_money.store(closing.closing_id, former, closing.last_day, timezones)
+        first_of_stock = _store_stock(closing, former, basis)
+        if first_of_stock is None:
+            return None
+        closing.first_month = former.first_open_day if former else min(first_of_money, first_of_stock)
+        closing.made_at = clocks.now()
+        if not closed_money.has_all_bookings(closing, timezones):  # the stock may have a sale that the money lacks
+            return None
+    outcomes.locate("/journal/closings")
+    return closing if closing_rows.insert(closing) else None
+
+
+def _store_stock(closing: MonthClosing, former: MonthClosing | None, basis: Basis) -> date | None:
+    """Store each product's months. Return the earliest one, or None if the `former` closing is no longer the newest."""
+    earliest: date = closing.month
+    for product_ids in valuations.scan_product_ids():
+        for valued in valuations.refresh(product_ids, basis):
+            if valued.row.closing_id != (former.closing_id if former else None):
+                return None
+            earliest = min(earliest, closed_stock.store(valued, closing.closing_id, former, closing.month))
+    return earliest
+
+
+def reopen(closing_id: UUID) -> None:
+    """Reopen the months of the newest closing, whose figures stay stored. A repeat changes nothing.
+
+    Raises `NotFound`, `Conflict` if a later closing is valid, `OperationNotAllowed`, and `Contended`.
+    """
+    locations.require_everywhere()
+    outcomes.locate(f"/journal/closings/{closing_id}")
+    for _ in range(MAX_ATTEMPTS):
+        log = closing_rows.list_all(serial=True)
+        closed, reopened = _get(log, closing_id)
+        reopened = reopened or _try_to_reopen(closed, log)
+        if reopened:
+            _list_reopening(reopened)
+            return
+    raise Contended("Other months were closed or reopened meanwhile.")
+
+
+def _try_to_reopen(closed: MonthClosing, log: list[MonthClosing]) -> MonthClosing | None:
+    newest = _list_valid(log)[0]
+    if newest.closing_id != closed.closing_id:
+        raise Conflict(f"Only the newest closing can be reopened. Reopen that of {newest.month:%Y-%m} first.")
+    reopening = closed.replace(
+        number=len(log) + 1, action=ClosingAction.REOPENED, made_at=clocks.now(), made_by=callers.caller_name()
+    )
+    return reopening if closing_rows.insert(reopening) else None
+
+
+def _list_reopening(reopening: MonthClosing) -> None:
+    """Add a reopening to the list of changes, as one of the main location, whose days the books have."""
+    details = f"closed_until: {reopening.last_day} → {reopening.first_month - timedelta(days=1)}"
+    key = uuid5(NAMESPACE_OID, f"location {MAIN}")
+    change_log.add(
+        change_log.describe(
+            LOCATION, key, reopening.made_at, CHANGED, made_by=reopening.made_by, label=MAIN, details=details
+        )
+    )
+
+
+def read_figures(closing_id: UUID) -> ClosedFigures:
+    """Return what a closing has frozen, also after its reopening.
+
+    Raises `NotFound`, `OperationNotAllowed`, `ReportNotReady`.
+    """
+    locations.require_everywhere()
+    closed, reopened = _get(closing_rows.list_all(), closing_id)
+    money = closed_money.sum_rows(closing_rows.list_money(closing_id, ALL, date.min, closed.last_day))
+    return ClosedFigures(closed, reopened, _sum_stock(closing_id, closed.month), money)
+
+
+@long_reports.resumable
+def _sum_stock(closing_id: UUID, month: date) -> Decimal:
+    cents = 0
+    for product_ids in valuations.scan_product_ids():
+        long_reports.advance()
+        for row in valuation_rows.find_closed([(closing_id, month)], product_ids, "totals"):
+            cents += sum(value for _, value in packing.unpack_totals(row.totals).values())
+    return Basis.of().to_money(cents)
