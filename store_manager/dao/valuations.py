@@ -21,9 +21,13 @@ if TYPE_CHECKING:
 MAX_KEYS = 100
 NOTES_PER_BATCH = 20
 
+WHOLE = "*"
+"""In place of a column's name, it asks for all columns."""
+
 _STATE = ("product_id", "changes", "versions", "read_at", "trusts_changes", "basis", "cost", "closing_id")
 _MANY = Valuation.objects.filter(product_id__in=param("ids"))
 _FIND = {name: prepare(_MANY.only([*_STATE, name] if name else _STATE)) for name in (None, "costs", "books", "ledger")}
+_FIND[WHOLE] = prepare(_MANY)
 _ONE = Valuation.objects.filter(product_id=param())
 _STORE = prepare(_ONE.update(**params(*Valuation.columns_except("product_id", "changes"))))
 _NOTE_CHANGE = prepare(_ONE.timestamp(param("version")).update(changes__update={param("source"): param("version")}))
@@ -33,6 +37,7 @@ _FIND_CLOSED = {
     name: prepare(_BUCKET.only(["product_id", "month", "versions", "product_costs", name]))
     for name in ("costs", "books", "totals")
 }
+_FIND_CLOSED[WHOLE] = prepare(_BUCKET)
 _INSERT_CLOSED = prepare(ClosedStock.objects.insert())
 
 

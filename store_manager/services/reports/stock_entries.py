@@ -24,7 +24,6 @@ from store_manager.services.stock import balances
 from store_manager.services.stock.lots import Lot
 from store_manager.services.valuation import packing, shown_values, valuations
 from store_manager.services.valuation.accounts import Accounts
-from store_manager.services.valuation.ledgers import Ledger, StockState
 from store_manager.services.valuation.movements import Documents, History, Reader
 from store_manager.services.valuation.rules import RECOUNTS, Figure
 
@@ -93,8 +92,7 @@ def find_page(
 def _list_moved(accounts: Accounts, account: Account, place: StockPlace) -> Iterator[Line]:
     """Yield the moves of these days that the books have, newest first."""
     product_id, location = place
-    basis, row = accounts.basis, valuations.find([product_id], accounts.basis, "ledger")[product_id]
-    state = Ledger.unpack(row.ledger).stocks.get(location, StockState())
+    basis, state = accounts.basis, valuations.find_state(place, accounts.basis)
     by_month = {
         closed.month: _Known(packing.unpack_costs(closed.costs), closed.versions.get(location, 0))
         for closed in valuation_rows.find_closed(accounts.closed_months, [product_id], "costs")

@@ -16,6 +16,7 @@ from store_manager.money import ZERO
 from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.requests import long_reports
 from store_manager.services.stock import flows
+from store_manager.services.system import past_upgrades
 from store_manager.services.valuation import movements, rules
 from store_manager.services.valuation.movements import History, Reader
 from store_manager.services.valuation.rules import RECOUNTS, Facts, Figure, Move, NamedCost, Place
@@ -57,6 +58,8 @@ class Ledger:
     revaluations: list[NamedCost] = field(default_factory=list)
     stocks: dict[str, StockState] = field(default_factory=dict)
     transfers: dict[UUID, int] = field(default_factory=dict)
+    counted_costs: list[NamedCost] = field(default_factory=list)
+    """What version 1.1.0 valued each stock's first count at. It kept no other record of the product's cost then."""
 
     def catch_up(self, stock: Stock, basis: Basis, documents: Documents) -> None:
         """Add a stock's movements up to its version."""
@@ -103,6 +106,9 @@ class Ledger:
     def _note_sums(self, movement: Movement, location: str, basis: Basis) -> None:
         state = self.stocks[location]
         state.version = movement.sequence
+        is_valued_first_count = movement.sequence == 1 and movement.reason == Action.COUNT and movement.value_delta
+        if is_valued_first_count and past_upgrades.TO_1_2.was_unfinished_at(movement.created_at):
+            self.counted_costs.append(basis.name_cost(movement.created_at, movement.delta, movement.value_delta))
         state.on_hand += movement.delta
         state.stored_value += movement.value_delta or ZERO
         state.sold_ahead += movement.delta - movements.count_units(movement)
@@ -141,7 +147,7 @@ class Ledger:
             is_over = transfer.head.status == ConsignmentStatus.CLOSED and not transfer.was_closed_by_hand
             if is_over and self.transfers.get(transfer_id) == 0:
                 del self.transfers[transfer_id]
-        costs = _list_product_costs(product, former, basis)
+        costs = sorted(self.counted_costs)[:1] + _list_product_costs(product, former, basis)
         return Facts([*self.moves, *lost], self.revaluations, costs, dict(basis.set_up_days)), versions
 
     def pack(self) -> str:
@@ -152,19 +158,21 @@ class Ledger:
         ]
         stocks = {location: list(vars(state).values()) for location, state in self.stocks.items()}
         transfers = {key.hex: units for key, units in self.transfers.items()}
-        return json.dumps([moves, self.revaluations, stocks, transfers], default=str, separators=(",", ":"))
+        return json.dumps(
+            [moves, self.revaluations, stocks, transfers, self.counted_costs], default=str, separators=(",", ":")
+        )
 
     @classmethod
     def unpack(cls, text: str) -> Ledger:
         """Return the ledger that `pack` has made this text of."""
-        moves, revaluations, stocks, transfers = json.loads(text)
+        moves, revaluations, stocks, transfers, counted_costs = json.loads(text)
         day_of, read_day = date.fromordinal, date.fromisoformat
         return cls(
             [
                 Move(day_of(day), Place(location, is_transit), Figure(figure), units, paid, sold_on and day_of(sold_on))
                 for day, location, is_transit, figure, units, paid, sold_on in moves
             ],
-            [NamedCost(datetime.fromisoformat(at), read_day(day), cost) for at, day, cost in revaluations],
+            _unpack_named(revaluations),
             {
                 location: StockState(
                     version,
@@ -176,7 +184,12 @@ class Ledger:
                 for location, (version, on_hand, sold_ahead, value, initial) in stocks.items()
             },
             {UUID(key): units for key, units in transfers.items()},
+            _unpack_named(counted_costs),
         )
+
+
+def _unpack_named(packed: list[tuple[str, str, int]]) -> list[NamedCost]:
+    return [NamedCost(datetime.fromisoformat(at), date.fromisoformat(day), cost) for at, day, cost in packed]
 
 
 def _list_product_costs(product: Product, former: Sequence[FormerCost], basis: Basis) -> list[NamedCost]:

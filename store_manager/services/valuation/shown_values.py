@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import contextmanager
+from datetime import timedelta
 from decimal import Decimal
 from fractions import Fraction
 from itertools import takewhile
@@ -18,7 +19,7 @@ from store_manager.services.stock import balances
 from store_manager.services.valuation import valuations
 from store_manager.services.valuation.bases import Basis
 from store_manager.services.valuation.movements import Documents, History, Reader
-from store_manager.services.valuation.rules import FINE
+from store_manager.services.valuation.rules import FINE, Figure
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Container, Iterator, Sequence
@@ -101,7 +102,8 @@ def _derive_values(place: StockPlace, movements: list[Movement]) -> Iterator[tup
     stock = balances.get(*place)
     stock.version = max(stock.version, *versions)  # a replica may be behind
     history = History(stock, after=min(versions) - 1, known=movements)
-    reader = Reader(history, basis, Documents(), {})
+    has_recounts = any(movement.movement_id == movement.operation_id for movement in movements)
+    reader = Reader(history, basis, Documents(), valuations.find_state(place, basis).initial if has_recounts else {})
     for movement in movements if costs.first is not None else ():
         if movement.reason == Action.REVALUE:
             yield movement.sequence, _value_revaluation(movement, history, costs, basis)
@@ -115,6 +117,8 @@ def value_move(move: Move, costs: Costs, basis: Basis) -> Decimal | None:
     """Return what was paid for a move, or else its units at their day's cost."""
     if move.paid is not None:
         return basis.to_money(move.paid)
+    if move.figure is Figure.INITIAL_STOCK:  # it comes before its day's deliveries
+        return basis.value(move.units, costs.after(move.day - timedelta(days=1)))
     return basis.value(move.units, costs.on(move.sold_on or move.day))
 
 

@@ -34,7 +34,7 @@ from store_manager.services.requests import long_reports
 from store_manager.services.system import leases, upgrades
 from store_manager.services.valuation import packing, rules
 from store_manager.services.valuation.bases import Basis
-from store_manager.services.valuation.ledgers import Ledger
+from store_manager.services.valuation.ledgers import Ledger, StockState
 from store_manager.services.valuation.movements import Documents
 from store_manager.services.valuation.rules import Closed
 from store_manager.utils import parallel
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.month_closings import MonthClosing
-    from store_manager.models.stocks import Stock
+    from store_manager.models.stocks import Stock, StockPlace
     from store_manager.services.valuation.rules import Costs, Facts, Totals
 
 PRODUCTS_AT_ONCE = 25
@@ -58,6 +58,12 @@ IN_FLIGHT = timedelta(minutes=5)
 def find_costs(product_ids: Collection[UUID], basis: Basis) -> dict[UUID, Costs]:
     """Return the costs of these products on all days. Raises `ReportNotReady`."""
     return {key: packing.unpack_costs(row.costs) for key, row in find(product_ids, basis, "costs").items()}
+
+
+def find_state(place: StockPlace, basis: Basis) -> StockState:
+    """Return what a product's valuation has read of one stock. Raises `ReportNotReady`."""
+    row = find([place.product_id], basis, "ledger")[place.product_id]
+    return Ledger.unpack(row.ledger).stocks.get(place.location, StockState())
 
 
 def find(product_ids: Collection[UUID], basis: Basis, column: str | None = None) -> dict[UUID, Valuation]:
@@ -179,8 +185,8 @@ class Sources:
         is_ahead = any(state.version > versions.get(location, 0) for location, state in ledger.stocks.items())
         return Ledger() if is_ahead else ledger
 
-    def value(self, product_id: UUID, ledger: Ledger, product_costs: int | None = None) -> Valued:
-        """Add to a ledger what the `stocks` have gained, and value it, with only so many of the product's costs."""
+    def value(self, product_id: UUID, ledger: Ledger) -> Valued:
+        """Add to a ledger what the `stocks` have gained, and value it."""
         basis, closing = self._basis, self._closing
         for stock in self.stocks[product_id]:
             ledger.catch_up(stock, basis, self._documents)
@@ -190,7 +196,6 @@ class Sources:
         facts, versions = ledger.list_facts(
             product, self._former_costs.get(product_id, []), noted, basis, self._documents
         )
-        facts = facts._replace(product_costs=facts.product_costs[:product_costs])
         totals = packing.unpack_totals(self._totals.get(product_id) or "[]")
         result = rules.value(facts, Closed(closing.last_day, totals) if closing else None)
         row = Valuation(
