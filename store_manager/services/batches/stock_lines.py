@@ -528,6 +528,7 @@ def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settl
         happened_at=original.happened_at,
         max_short=settled,
         sold_ahead=-sold_ahead_of(original),
+        missing_again=original.flows.get(Flow.TURNED_UP, (0, None))[0],
     )
 
 

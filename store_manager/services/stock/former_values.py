@@ -55,8 +55,7 @@ class FormerValues:
         if len(parts) > 1:  # the last part takes the odd cent
             *others, last = parts
             parts[last] = moved.minus(sum_lots(parts[flow] for flow in others))
-        is_told_by_reason = parts.keys() <= {flows.flow_of(movement.reason, movement.delta)}
-        if decision.operation.flow or not is_told_by_reason:
+        if movement.flows:
             movement.flows = {flow.value: (units, value) for flow, (units, value) in parts.items()}
         if parts.keys() & flows.LOSSES or movement.reason == MovementReason.CORRECTION:
             self._lost_at = movement.created_at

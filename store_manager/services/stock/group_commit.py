@@ -528,8 +528,9 @@ def _build_movement(stock_id: StockId, decision: Decision, at: datetime) -> Stoc
     )
     if decision.value is not None:
         movement.amount = -decision.value if decision.delta < 0 else decision.value
-    if operation.flow:
-        movement.flows = {operation.flow.value: (decision.delta - operation.written_off, None)}
+    is_told_by_reason = decision.parts.keys() <= {flows.flow_of(reason, decision.delta)}
+    if operation.flow or not is_told_by_reason:
+        movement.flows = {flow.value: (units, None) for flow, units in decision.parts.items()}
     if operation.is_undo or reason == flows.UNDO_REASON:
         movement.is_undo = operation.is_undo
     if operation.happened_at is not None and operation.happened_at < movement.created_at:

@@ -248,7 +248,8 @@ def _split(balance: Balance, operation: Operation, delta: int) -> dict[Flow, int
     sale, and then not sold. A count also says that units which were sold ahead had been missing ones.
     """
     if operation.flow:
-        return {operation.flow: delta}
+        missing = operation.missing_again
+        return {Flow.TURNED_UP: -missing, operation.flow: delta + missing - operation.written_off}
     flow = flows.flow_of(operation.reason or operation.action, delta)
     if not _is_recount(operation):
         return {flow: delta} if operation.action in BY_HAND else {}
