@@ -1,7 +1,8 @@
 """Takings, taxes and the double-entry journal.
 
 The sales reports count an order on the day on which it was placed. Here, money counts on the day on which it was paid
-or paid back, and a sale with its taxes counts on the day on which it was fully paid.
+or paid back, and a sale with its taxes counts on the day on which it was fully paid. What arrives after its month was
+closed counts on the first open day.
 """
 
 from __future__ import annotations
@@ -21,13 +22,14 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import ALL
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.indexes import periods
 from store_manager.services.money import bookings, journal, methods, summaries
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.reports import stock_journal
+from store_manager.services.reports.closed_money import MoneyBooks
+from store_manager.services.requests import long_reports
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import shop
-from store_manager.services.shop.values import KEPT_EXCESS, SOLD_AHEAD
+from store_manager.services.shop.values import KEPT_EXCESS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -43,9 +45,11 @@ MAX_DAYS = 400
 FIRST_PAGE = "start"
 _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/]+){3}")
 
+CORRECTION = "money_correction"
+"""The kind of document that was booked for a closed month, and shows on the first open day."""
 _OF_CARD_KEYS = ("opening", "void", "write_off", "payment", "correction")
 """The kinds of documents that the key of a card's operation begins with. A payout's key is its id."""
-DOCUMENTS = ("day", "stock", "stock_correction", "money_correction", "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
+DOCUMENTS = ("day", "stock", "stock_correction", CORRECTION, "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
 """What a document's name can begin with. Each has a title in the texts."""
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
@@ -75,6 +79,9 @@ FIXED_ACCOUNTS = (
 """The accounts beside `payments:<METHOD>` and `tax:<CODE>`."""
 
 
+_Booking = tuple[bookings.Position, Figures]
+
+
 class JournalLine(NamedTuple):
     """A debit or credit of an account. A late booking has the day on which it was `booked_on`."""
 
@@ -87,9 +94,18 @@ class JournalLine(NamedTuple):
     booked_on: date | None = None
 
 
+class _Document(NamedTuple):
+    """A booking, or the sum of several, on the day on which it shows."""
+
+    day: date
+    booked_on: date
+    name: str
+    figures: Figures
+
+
 def summarise(days: DayRange) -> summaries.Summary:
     """Return the sales, takings and taxes of these days. Raises `ReportNotReady`."""
-    return summaries.Summary(journal.total(*days.bounds).at(days.location))
+    return summaries.Summary(MoneyBooks.read(days).total())
 
 
 def journal_per_document(
@@ -97,53 +113,92 @@ def journal_per_document(
 ) -> Page[JournalLine]:
     """Return the lines of each sale, refund, payout and closing: with a cursor, those of `MAX_DOCUMENTS` at a time.
 
-    With `late_after`, here and below, it returns only the late bookings that reached the store after that time.
-    Raises `RequestInvalid` if there are more, and no cursor shows that the caller expects pages.
+    The corrections of earlier months come with the last page. With `late_after`, here and below, it returns only the
+    late bookings that reached the store after that time. Raises `ReportNotReady`, and `RequestInvalid` if there are
+    more documents, and no cursor shows that the caller expects pages.
     """
+    books = MoneyBooks.read(days)
     after = "" if cursor in (None, FIRST_PAGE) else decode_cursor(cursor, _CURSOR) or ""
-    found = list(islice(_walk(days, late_after, after), MAX_DOCUMENTS + 1))
+    found = list(islice(_walk(books, late_after, after), MAX_DOCUMENTS + 1))
     page, has_more = found[:MAX_DOCUMENTS], len(found) > MAX_DOCUMENTS
     if has_more and cursor is None:
         advice = f"must be day, or the period must be shorter; or read it in pages with `cursor={FIRST_PAGE}`"
         raise RequestInvalid(f"These days have more than {MAX_DOCUMENTS:,} documents.", [FieldError("per", advice)])
-    lines = _list_lines((*_days_of(one, figures, days), _name(one), debits_of(figures)) for one, figures in page)
-    return Page(lines, encode_cursor(str(page[-1][0])) if has_more else None)
+    documents = [_Document(*_days_of(one, figures, books), _name(one), figures) for one, figures in page]
+    if has_more:
+        return Page(_list_money_lines(documents), encode_cursor(str(page[-1][0])))
+    corrections = [
+        _Document(*_days_of(one, figures, books), f"{CORRECTION}/{_name(one)}", figures)
+        for one, figures in _list_corrections(books, late_after)
+    ]
+    return Page(_list_money_lines([*corrections, *documents]), None)
 
 
-def _walk(days: DayRange, late_after: datetime | None, after: str = "") -> Iterator[tuple[bookings.Position, Figures]]:
-    """Yield the bookings of these days and their location that follow a position."""
+def _walk(books: MoneyBooks, late_after: datetime | None, after: str = "") -> Iterator[_Booking]:
+    """Yield the bookings of these days and their location that follow a position, and show on their own day."""
+    days = books.days
     start, end = days.bounds
     if after:
         start = max(start, bookings.Position.parse(after).at)
     if late_after:
         start = max(start, max(late_after, journal.FIRST_TIME) - journal.MAX_LATENESS)
     for position, figures in journal.walk(start, end):
+        if books.is_correction(position.at, figures.received_at):
+            continue
         is_wanted = late_after is None or days.is_late(position.at, figures.received_at, late_after)
         if is_wanted and str(position) > after and days.location in (ALL, figures.location):
             yield position, figures
 
 
-def _days_of(position: bookings.Position, figures: Figures, days: DayRange) -> tuple[date, date]:
-    """Return the day of a booking, and the day on which it reached the store."""
-    return clocks.day_of(position.at, days.timezone), clocks.day_of(figures.received_at or position.at, days.timezone)
+def _list_corrections(books: MoneyBooks, late_after: datetime | None) -> list[_Booking]:
+    """Return the bookings of closed months that show on these days."""
+    found = _list_late_bookings(books.days) if books.list_corrected() else []
+    return [
+        (position, figures)
+        for position, figures in found
+        if late_after is None or (figures.received_at or position.at) > late_after
+    ]
+
+
+@long_reports.resumable
+def _list_late_bookings(days: DayRange) -> list[_Booking]:
+    return MoneyBooks.read(days).list_late_bookings()
+
+
+def _days_of(position: bookings.Position, figures: Figures, books: MoneyBooks) -> tuple[date, date]:
+    """Return the day on which a booking shows, and the day on which it reached the store."""
+    booked_on = clocks.day_of(figures.received_at or position.at, books.days.timezone)
+    return books.find_day(position.at, figures.received_at), booked_on
 
 
 def journal_per_day(days: DayRange, late_after: datetime | None = None) -> list[JournalLine]:
-    """Return the lines of one summary document for each day. Raises `ReportNotReady`, `RequestInvalid`."""
+    """Return the lines of one summary document for each day, and of one for a day's corrections of earlier months.
+
+    Raises `ReportNotReady`, `RequestInvalid`.
+    """
     if (days.end - days.start).days >= MAX_DAYS:
         raise RequestInvalid("The period is too long.", [FieldError("to", f"must be within {MAX_DAYS} days of `from`")])
+    books = MoneyBooks.read(days)
     if late_after:
-        late = defaultdict[tuple["date", "date"], Figures](Figures)
-        for position, figures in _walk(days, late_after):
-            late[_days_of(position, figures, days)].add_all(figures)
-        return _list_lines((day, on, f"day/{_name_day(day, on)}", debits_of(late[day, on])) for day, on in sorted(late))
-    edges = (row.start + offset for row in journal.list_days(*days.bounds) for offset in (0 * periods.DAY, periods.DAY))
-    local_days = sorted({clocks.day_of(edge, days.timezone) for edge in edges})
-    return _list_lines(
-        (day, day, f"day/{day}", debits_of(journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location)))
-        for day in local_days
-        if days.start <= day <= days.end
-    )
+        corrections = _sum_late(CORRECTION, _list_corrections(books, late_after), books)
+        return _list_money_lines([*corrections, *_sum_late("day", _walk(books, late_after), books)])
+    corrected = {closing.first_open_day: books.find_corrections(closing) for closing in books.list_corrected()}
+    corrections = [_Document(day, day, f"{CORRECTION}/{day}", figures) for day, figures in corrected.items()]
+    documents = [_Document(day, day, f"day/{day}", figures) for day, figures in books.sum_by_day().items()]
+    return _list_money_lines([*corrections, *documents])
+
+
+def _sum_late(kind: str, late: Iterable[_Booking], books: MoneyBooks) -> list[_Document]:
+    """Return a document for each day and each day of arrival."""
+    sums = defaultdict[tuple["date", "date"], Figures](Figures)
+    for position, figures in late:
+        sums[_days_of(position, figures, books)].add_all(figures)
+    return [_Document(day, on, f"{kind}/{_name_day(day, on)}", sums[day, on]) for day, on in sorted(sums)]
+
+
+def _list_money_lines(documents: list[_Document]) -> list[JournalLine]:
+    by_day = sorted(documents, key=attrgetter("day"))
+    return _list_lines((one.day, one.booked_on, one.name, debits_of(one.figures)) for one in by_day)
 
 
 def add_stock(lines: list[JournalLine], days: DayRange, late_after: datetime | None = None) -> list[JournalLine]:
@@ -184,11 +239,8 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
 
 
 def account_numbers_of(settings: Shop) -> dict[str, str]:
-    """Return the numbers by account. The initial stock and the goods sold ahead fall back on the surpluses' one."""
-    numbers = {one.account: one.number for one in settings.accounts}
-    if "stock_surpluses" in numbers:
-        numbers = dict.fromkeys(("initial_stock", SOLD_AHEAD), numbers["stock_surpluses"]) | numbers
-    return numbers
+    """Return the numbers by account."""
+    return {one.account: one.number for one in settings.accounts}
 
 
 def _list_lines(named: Iterable[tuple[date, date, str, Mapping[str, Decimal]]]) -> list[JournalLine]:

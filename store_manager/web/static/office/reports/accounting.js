@@ -15,10 +15,12 @@ import { nameOfTax, signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { changeColumn, keyFigures } from "./figures.js";
-import { exportedNumberOf, JournalTools } from "./journal-file.js";
+import { JournalTools, numberOf } from "./journal-file.js";
+import { provisionalNotice } from "./month-closings.js";
 import {
   countColumn,
   cutNote,
+  emptyPeriod,
   lateNote,
   moneyColumn,
   rankedColumn,
@@ -132,24 +134,25 @@ export function Journal(props) {
   const { shop: settings } = useSession();
   const query = { ...props.days, per: /** @type {"day" | "document"} */ (props.option), include: props.include };
   async function load() {
-    /** @type {Schema<"JournalLine">[][]} */
     const pages = [];
     let cursor = journalCursor(query.per);
     do {
       const page = await call("GET", "/orders/reports/journal", { query: { ...query, cursor }, timeoutMs: 60_000 });
-      pages.push(page.lines);
+      pages.push(page);
       cursor = page.next;
     } while (cursor);
-    return pages.flat();
+    return { rows: pages.flatMap((page) => page.lines), isProvisional: pages.some((page) => page.provisional) };
   }
   /** @param {string} amount */
   const unlessZero = (amount) => (Number(amount) ? money(amount) : "");
-  return useReport(props, load, (rows) => [
+  /** @param {Schema<"JournalLine">[]} rows @param {boolean} isProvisional @param {() => Promise<void>} reload */
+  const show = (rows, isProvisional, reload) => [
+    isProvisional && provisionalNotice(),
     keyFigures([
       { name: "debit", value: total(rows, (row) => row.debit) },
       { name: "credit", value: total(rows, (row) => row.credit) },
     ]),
-    h(JournalTools, { query, accounts: accountsOf(rows) }),
+    h(JournalTools, { query, accounts: accountsOf(rows), isProvisional, onClosed: reload }),
     table({
       label: t("report_journal"),
       rows: rows.slice(0, MAX_JOURNAL_LINES),
@@ -165,14 +168,18 @@ export function Journal(props) {
         query.per === "document" && { title: t("document"), isWide: true, cell: (row) => row.document },
         {
           title: t("account"),
-          cell: (row) => [exportedNumberOf(settings, row.account), accountName(row.account)].filter(Boolean).join(" "),
+          cell: (row) => [numberOf(settings, row.account), accountName(row.account)].filter(Boolean).join(" "),
         },
         { title: t("debit"), isNumber: true, cell: (row) => unlessZero(row.debit) },
         { title: t("credit"), isNumber: true, cell: (row) => unlessZero(row.credit) },
       ],
     }),
     rows.length > MAX_JOURNAL_LINES && cutNote(MAX_JOURNAL_LINES),
-  ]);
+  ];
+  const journal = useLoad(load, []);
+  return loaded(journal, ({ rows, isProvisional }) =>
+    rows.length > 0 ? show(rows, isProvisional, journal.reload) : emptyPeriod(),
+  );
 }
 
 /** @param {ReportProps} props */

@@ -5,20 +5,23 @@ import { Dialog } from "../../ui/dialog.js";
 import { explainField, Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { fromShopClock } from "../../ui/formats.js";
+import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Editor } from "../settings/editing.js";
+import { CloseFirst } from "./month-closings.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { Edit, EditorProps } from "../settings/editing.js" */
-/** @typedef {Record<string, unknown>} Query The period and grouping of the journal. */
+/** @typedef {{ to: string, include?: "stock" } & Record<string, unknown>} Query The period and grouping of the journal. */
+/** @typedef {{ query: Query, isProvisional: boolean, onClosed: () => unknown }} Journal `onClosed` is told that a month has closed. */
 /** @typedef {[account: string, name: string][]} Accounts */
 
 const t = texts("journal");
 
-/** Without a number of their own, these accounts have that of the stock surpluses. */
-const LIKE_SURPLUSES = ["initial_stock", "sold_ahead"];
+/** These accounts are no income, and a hint says so. */
+const WITH_HINT = ["initial_stock", "sold_ahead"];
 
 const PROGRAMS = {
   quickbooks: "QuickBooks Online",
@@ -28,15 +31,15 @@ const PROGRAMS = {
   hledger: "hledger",
 };
 
-/** @param {{ query: Query, accounts: Accounts }} props `accounts` are those of the journal. */
-export function JournalTools({ query, accounts }) {
+/** @param {Journal & { accounts: Accounts }} props `accounts` are those of the journal. */
+export function JournalTools({ accounts, ...journal }) {
   const [isOpen, setOpen] = useState(false);
   return h(
     "div",
     { class: "buttons" },
     may("export_journal") && h("button", { type: "button", onClick: () => setOpen(true) }, t("export")),
     h(NumbersButton, { accounts }),
-    isOpen && h(ExportDialog, { query, onClose: () => setOpen(false) }),
+    isOpen && h(ExportDialog, { ...journal, onClose: () => setOpen(false) }),
   );
 }
 
@@ -56,8 +59,8 @@ export function NumbersButton({ accounts, onDone }) {
   );
 }
 
-/** @param {{ query: Query, onClose: () => void }} props */
-function ExportDialog({ query, onClose }) {
+/** @param {Journal & { onClose: () => void }} props */
+function ExportDialog({ query, isProvisional, onClosed, onClose }) {
   const isMonthFirst = ["CAD", "USD"].includes(shop()?.currency ?? "");
   const form = useForm({ layout: "quickbooks", date_order: isMonthFirst ? "MDY" : "DMY" });
   const hasDateOrder = ["quickbooks", "sage"].includes(form.values.layout);
@@ -80,6 +83,13 @@ function ExportDialog({ query, onClose }) {
   return h(
     Dialog,
     { title: t("export"), onClose },
+    isProvisional &&
+      h(
+        "div",
+        { class: "provisional-file stack" },
+        h(Notice, { kind: "warn" }, texts("period")("provisional_file")),
+        may("close_month") && h(CloseFirst, { lastDay: query.to, onClosed }),
+      ),
     h(
       Form,
       { form, submit: t("save"), onSubmit, onCancel: onClose },
@@ -93,17 +103,15 @@ function ExportDialog({ query, onClose }) {
           options: orders,
         }),
       hasTaxRate && h(Field, { name: "tax_rate", label: t("tax_rate"), hint: t("tax_rate_hint"), maxLength: 50 }),
-      h(Field, { name: "late_after", label: t("late_after"), hint: t("late_after_hint"), kind: "datetime-local" }),
+      !query.include &&
+        h(Field, { name: "late_after", label: t("late_after"), hint: t("late_after_hint"), kind: "datetime-local" }),
     ),
   );
 }
 
 /** @param {EditorProps["shop"] | null | undefined} settings @param {string} account */
-const numberOf = (settings, account) => settings?.accounts.find((one) => one.account === account)?.number ?? null;
-
-/** Return the number that a file gives an account. @type {typeof numberOf} */
-export const exportedNumberOf = (settings, account) =>
-  numberOf(settings, account) ?? (LIKE_SURPLUSES.includes(account) ? numberOf(settings, "stock_surpluses") : null);
+export const numberOf = (settings, account) =>
+  settings?.accounts.find((one) => one.account === account)?.number ?? null;
 
 /** @param {EditorProps & { accounts: Accounts }} props */
 function NumbersDialog({ shop: opened, accounts, onClose }) {
@@ -128,7 +136,7 @@ function NumbersDialog({ shop: opened, accounts, onClose }) {
         key: name,
         name,
         label,
-        hint: LIKE_SURPLUSES.includes(name) ? t(`${name}_hint`) : undefined,
+        hint: WITH_HINT.includes(name) ? t(`${name}_hint`) : undefined,
         maxLength: 40,
       }),
     ),
