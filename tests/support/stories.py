@@ -16,14 +16,26 @@ from store_manager import clocks
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from tests.support.shop import shops
-from tests.support.shop.purchasing import item, new_goods, purchase, transfer
+from tests.support.shop.purchasing import held, item, new_goods, purchase, transfer
+from tests.support.shop.sale_items import pick
 from tests.support.shop.stock_api import Stockroom
 from tests.support.sums import assert_reports_agree
+from tests.support.waiting import until
 
 LOCATIONS = ("main", "north", "south")
+NO_GRACE = timedelta(seconds=-1)
 CENT = Decimal("0.01")
 SEEDS = range(1, int(os.environ.get("STORY_SEEDS", "2")) + 1)
 """Each story is told with all of them. `STORY_SEEDS=50` searches longer."""
+
+
+def note_moment():
+    """Return a moment after every change so far, and before the next one."""
+    begun = clocks.now()
+    until(lambda: clocks.now() > begun)
+    moment = clocks.now()
+    until(lambda: clocks.now() > moment)
+    return f"{moment.isoformat(timespec='milliseconds')}Z"
 
 
 class Shop(Stockroom):
@@ -59,6 +71,35 @@ class Shop(Stockroom):
 
     def count(self, quantity, location="main"):
         return self.call("PUT", f"/stocks/{self.product_id}?location={location}", quantity=quantity)
+
+    def worth(self, location="main"):
+        """Return the units on hand and their value."""
+        return held(self.product_id, location)
+
+    def batch(self, kind, **line):
+        return self.call("POST", f"/batches/{kind}", lines=[{"product_id": self.product_id, **line}], status=207)
+
+    def undo(self, batch):
+        """Undo a batch of one line, and return its problem."""
+        return self.call("DELETE", f"/batches/{batch['batch_id']}", status=207)["lines"][0]["problem"]
+
+    def read_figures(self, *documents, since_days=60):
+        """Return the chain's roll-forward without its zeros, once the audit agrees with the books and the documents."""
+        since = clocks.now() - timedelta(days=since_days)
+        figures = self.roll_forward(self.product_id, f"from={since:%F}&to={clocks.now() + timedelta(days=1):%F}")
+        assert StockBooksCheck(GracePeriod(NO_GRACE)).inspect(UUID(self.product_id)) == []
+        assert [finding for one in documents for finding in one.audit(NO_GRACE)] == []
+        return {name: Decimal(amount) for name, amount in figures.items()}
+
+    def read_write_offs(self, names):
+        """Return these fields of each of the product's lines in the report of write-offs."""
+        lines = self.get(f"/stocks/reports/write-offs?location=all&product_id={self.product_id}")["write_offs"]
+        return [pick(line, names) for line in lines]
+
+    def read_margin(self, names="cost"):
+        """Return these fields of the product's line in the report of margins."""
+        lines = self.get("/orders/reports/margins?location=all")["margins"]
+        return next(pick(line, names) for line in lines if line["name"] == self.name)
 
     def trade(self, steps=6):
         """Sell, take back, break, send and receive some of what `buy` has brought. A unit stays on each shelf."""
@@ -130,7 +171,7 @@ def compare(app, story, seed=0, periods=None):
     for flag in (False, True):
         shop = Shop(app, seed)
         story(shop, flag)
-        assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(shop.product_id)) == []
+        assert StockBooksCheck(GracePeriod(NO_GRACE)).inspect(UUID(shop.product_id)) == []
         after = sum_journal(shop, periods)
         told.append(shop.read_books(periods) | {name: after[name] - before[name] for name in {*before, *after}})
         before = after

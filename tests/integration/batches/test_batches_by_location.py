@@ -47,7 +47,8 @@ def test_lines_change_the_stock_of_their_location_and_an_undo_restores_its_value
         send(client, "counts", {"sku": sku, "quantity": 4}, {"sku": sku, "quantity": 1, "location": "south"}),
         send(client, "products", {"sku": sku, "quantity": 4, "other_stocks": {"south": 7}}),
     ]
-    assert held(client, product_id) == {"main": (4, "8.00"), "north": (5, "16.25"), "south": (7, "14.00")}
+    # 14 units are initial stock at 2.00, and 2 came for 10.25.
+    assert held(client, product_id) == {"main": (4, "9.56"), "north": (5, "11.95"), "south": (7, "16.73")}
     assert batches[2]["lines"][0]["to"] == {"other_stocks": {"south": 7}}
     assert client.delete(f"/batches/{created['batch_id']}").json["lines"][0]["taken_back"] == "refused"
 

@@ -29,6 +29,7 @@ from store_manager.services.stock import balances, stock_lists
 from store_manager.services.unique_values import locks, lookups
 from tests.support.crashes import crash_at_each_write, crash_in
 from tests.support.shop import shops
+from tests.support.shop.purchasing import held
 from tests.support.shop.shops import find_product, is_sold
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -143,7 +144,7 @@ def test_all_copies_of_the_first_write_are_equal_and_double_no_list(sent, monkey
     product = products.get(product_id)
     assert {name: getattr(product, name) for name in details} == details
     assert list(product.options) == ["Size", "Colour"]
-    assert balances.get(product_id).value == Decimal("29.40")
+    assert held(product_id)[1] == "29.40"
     require_whole(product_id)
 
 

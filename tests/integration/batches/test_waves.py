@@ -24,6 +24,7 @@ from tests.support.planted.planted_bugs import InProcess
 from tests.support.races import follow_once
 from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
 from tests.support.shop import shops
+from tests.support.shop.purchasing import held
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -104,7 +105,7 @@ def test_the_second_line_of_a_product_is_refused(kind, name, state):
 def test_a_count_has_the_cost_and_the_minimum_of_its_own_line():
     product = shops.new_product(cost=Decimal(1))
     send("products", [product], cost=Decimal(2), low_stock_at=50, quantity=20)
-    assert balances.get(product.product_id).value == 40
+    assert held(product.product_id) == (20, "40.00")
     low, no_longer_empty = low_stock_rows.rows_of(product, ["own", "1"])
     assert index_rows.find_missing([low, no_longer_empty]) == [no_longer_empty]
 
@@ -113,7 +114,7 @@ def test_a_count_has_the_cost_of_a_colleague_who_was_faster_than_its_line(before
     product = shops.new_product(cost=Decimal(1))
     before(resources, "change_values", lambda: products.change(product.product_id, {"cost": Decimal(3)}, None))
     send("products", [product], **BOTH)
-    assert balances.get(product.product_id).value == 27
+    assert held(product.product_id) == (9, "27.00")
 
 
 def test_a_clock_that_is_behind_hides_no_sale_from_a_stocktake(api, travel):

@@ -79,6 +79,7 @@ def test_a_product_is_created_found_changed_retired_and_restored(api):
     assert pick(api.get(path), "name price") == ("Lamp", "24.00")
 
 
+@pytest.mark.usefixtures("after_set_up")
 def test_a_stock_is_counted_adjusted_revalued_and_reported(api, travel):
     item = new_item("12.00", on_hand=None, category="Cups", cost=Decimal("4.00"), low_stock_at=9)
     product_id = item["product_id"]
@@ -96,7 +97,7 @@ def test_a_stock_is_counted_adjusted_revalued_and_reported(api, travel):
         assert read(api, listing, "stocks", "quantity value", **own) == [(8, "40.00")], listing
     assert read(api, f"{reports}/value", "categories", "at_cost", category="Cups") == [("40.00",)]
     assert read(api, f"{reports}/write-offs", "write_offs", "damaged damaged_value", **own) == [(2, "8.00")]
-    figures, rolled = "opening initial_stock losses revaluations closing", ("0.00", "40.00", "-8.00", "8.00", "40.00")
+    figures, rolled = "initial_stock surpluses losses revaluations closing", ("36.00", "4.00", "-8.00", "8.00", "40.00")
     assert pick(api.get(f"{reports}/roll-forward?product_id={product_id}"), figures) == rolled
     assert read(api, f"{reports}/roll-forward/stocks", "stocks", figures, **own) == [rolled]
     losses = f"{reports}/roll-forward/movements?product_id={product_id}&figure=losses"

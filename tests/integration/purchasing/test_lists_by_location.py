@@ -32,7 +32,6 @@ def test_a_shops_reports_have_the_same_figures_without_the_consignments_of_other
     reports = {
         "/stocks/reports/value?": "total_in_transit",
         f"/stocks/reports/write-offs?from={today}&product_id={product}": "write_offs",
-        f"/stocks/reports/roll-forward?from={today}&product_id={product}": "closing",
         f"/orders/reports/margins?from={today}&by=supplier": "margins",
         f"/reorder-suggestions?supplier_id={supplier['supplier_id']}": "suggestions",
         "/transfers?status=OPEN": "transfers",

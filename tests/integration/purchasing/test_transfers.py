@@ -23,13 +23,12 @@ def buy(api, product, quantity, unit_cost, location="main"):
     order.post("arrivals", item(product, quantity))
 
 
-def test_each_location_has_its_average_and_a_transfer_carries_value(api):
-    """Tryton's scenario of costs by warehouse."""
+def test_the_locations_share_one_cost_and_a_transfer_moves_at_it(api):
     product = new_goods()
     for cost, location in (("100.00", "main"), ("80.00", "main"), ("80.00", "north")):
         buy(api, product, 1, cost, location)
     done = transfer(api, item(product, 1)).sent().post("arrivals", item(product, 1), status=201)
-    assert (held(product), held(product, "north")) == ((1, "90.00"), (2, "170.00"))
+    assert (held(product), held(product, "north")) == ((1, "86.67"), (2, "173.33"))
     assert done["status"] == "CLOSED"
 
 
@@ -53,16 +52,15 @@ def test_a_transfer_arrives_in_parts_and_loses_a_unit(api):
     closed = moving.post("closing", note="Broken")
     moments.append(clocks.now())
 
-    assert held(product, "north") == (8, "11.68")
+    assert held(product, "north") == (8, "11.10")  # 13 units came today for 18.03
     assert pick(closed["items"][0], f"{UNITS} {VALUES}") == (7, 6, 1, 0, "8.88", "7.61", "1.27", "0.00")
     assert moving.post("closing") == moving.read() == closed
     assert [step["action"] for step in closed["steps"]] == ["DISPATCH", "ARRIVAL", "ARRIVAL", "CLOSING"]
     found = transit.list_transfers(moments[0], "main")
     on_the_way = [[one[2:] for one in transit.in_transit_at(at, found) if one.product_id == key] for at in moments]
     assert on_the_way == [[], [(7, Decimal("8.88"))], [(3, Decimal("3.81"))], []]
-    for since, until, lost in ((0, 3, [(1, Decimal("1.27"))]), (0, 2, [])):
-        found = transit.list_losses(moments[since], moments[until] + clocks.TICK)
-        assert [one[2:4] for one in found if one.product_id == key] == lost
+    [loss] = api.get(f"/stocks/reports/write-offs?product_id={product}")["write_offs"]
+    assert pick(loss, "lost_in_transit value") == (1, "1.39")
     assert moving.audit(timedelta(0)) == []
 
 

@@ -22,7 +22,7 @@ from tests.support import stories
 from tests.support.crashes import crash_in
 from tests.support.shop.locations import chain_of_shops, limit_caller
 from tests.support.shop.sale_items import pick
-from tests.support.stateful.books import note_moment
+from tests.support.stories import note_moment
 from tests.support.upgrades import upgraded_at
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
@@ -43,12 +43,6 @@ class Shop(stories.Shop):
 
     def lacks(self, order):
         return sum(item["quantity"] for item in self.on(order, "waiting", "GET")["items"])
-
-    def batch(self, kind, **line):
-        return self.call("POST", f"/batches/{kind}", lines=[{"product_id": self.product_id, **line}], status=207)
-
-    def undo(self, batch):
-        return self.call("DELETE", f"/batches/{batch['batch_id']}", status=207)["lines"][0]["problem"]
 
     def books(self, names):
         day = clocks.now().date()

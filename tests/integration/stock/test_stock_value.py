@@ -5,23 +5,16 @@ from decimal import Decimal
 from uuid import UUID, uuid4
 
 import pytest
-from cassandra.cqlengine.connection import get_session
 
-from store_manager import clocks
-from store_manager.database.statements import Statement
-from store_manager.errors import Conflict
 from store_manager.http import access
-from store_manager.maintenance.audit.findings import Code, GracePeriod
+from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import low_stock
-from store_manager.services.stock import balances, moving_average, reservations
-from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
-from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.sale_items import new_item, pick
 from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import upgraded_at
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -39,7 +32,7 @@ def audit(item, location="main"):
 
 
 @pytest.mark.usefixtures("chain")
-def test_each_location_has_its_own_units_and_average(api, monkeypatch):
+def test_each_location_has_its_own_units(api, monkeypatch):
     item = new_item(on_hand=None)
     key, url = item["product_id"], f"/stocks/{item['product_id']}"
     monkeypatch.setattr(low_stock, "remove_after_rise", lambda _, at, *__: at == "north" or pytest.fail("main rose"))
@@ -52,7 +45,7 @@ def test_each_location_has_its_own_units_and_average(api, monkeypatch):
     api.call("GET", url, status=404)
     assert [pick(one, "location available average_cost") for one in api.call("GET", f"{url}/locations")["stocks"]] == [
         ("main", 0, None),
-        ("north", 19, "2.0353"),
+        ("north", 19, "2.0355"),
         ("south", 0, None),
     ]
     assert {one["product_id"] for one in api.call("GET", f"{url}/movements?location=north")["movements"]} == {key}
@@ -117,21 +110,6 @@ def test_only_a_role_that_sees_costs_sees_values(api, monkeypatch, role):
         assert ("917.31" in api.send("GET", path).text) == (role == "manager"), path
 
 
-def test_a_stock_that_version_1_0_has_left_without_a_value_gets_one_with_its_next_delivery(api, monkeypatch):
-    with monkeypatch.context() as older:
-        older.setattr(moving_average, "at_product_cost", lambda *_: None)
-        item = new_item(on_hand=10, cost=Decimal(3))
-        sale = api.sell(one(item, quantity=2))
-        api.on(sale, "returns", items=[one(item)])
-    assert pick(api.stock(item), "quantity value") == (9, None)
-    with upgraded_at(clocks.now()):
-        assert pick(api.adjust(item, 1, unit_cost=13), "value_delta opening_value") == ("40.00", "27.00")
-        api.on(sale, "returns", items=[one(item)])
-        assert pick(api.stock(item), "quantity value") == (11, "44.00")
-        assert pick(api.revalue(item, "4.5"), "delta reason value_delta") == (0, "REVALUED", "5.50")
-        assert audit(item) == []
-
-
 def test_the_undo_of_a_delivery_takes_back_the_value_that_it_added(api):
     item = new_item(on_hand=10, cost=Decimal(1))
     line = {"product_id": item["product_id"], "delta": 10, "reason": "RECEIVED", "unit_cost": "99.9999"}
@@ -141,22 +119,13 @@ def test_the_undo_of_a_delivery_takes_back_the_value_that_it_added(api):
     assert pick(api.stock(item), "quantity value") == (10, "10.00")
 
 
-def test_values_survive_a_drain_and_the_audit_finds_a_wrong_one(monkeypatch):
-    item = new_item(on_hand=3, cost=Decimal("1.50"))
-    product_id, order_id = UUID(item["product_id"]), uuid4()
-    reservations.reserve(order_id, {product_id: 2})
-    taken = [reservations.fulfil(order_id, [product_id]) for _ in range(2)]
-    shops.drain(monkeypatch, product_id)
-    assert [*taken, reservations.fulfil(order_id, [product_id])] == [{product_id: 3}] * 3
-    with pytest.raises(Conflict, match="has not reserved"):
-        reservations.fulfil(order_id, [product_id], location="north")
-    assert audit(item) == []
-    head = balances.get(product_id)
-    plant = Statement(
-        "UPDATE {keyspace}.stocks SET value = ? WHERE product_id = ? AND kind = 0 AND sequence = 0 "
-        "AND operation_id = ? IF EXISTS"
-    )
-    get_session().execute(plant, [head.value + Decimal("0.01"), product_id, head.operation_id])
-    found = audit(item)
-    get_session().execute(plant, [head.value, product_id, head.operation_id])
-    assert found == [Code.VALUE_WRONG]
+@pytest.mark.usefixtures("chain", "after_set_up")
+def test_a_revaluation_holds_for_all_locations_so_a_manager_of_some_may_not_make_it(api, monkeypatch):
+    item = new_item(on_hand=5, cost=Decimal(2))
+    api.adjust(item, 1, "north", unit_cost=2)
+    with monkeypatch.context() as limited:
+        limit_caller(limited, "main", "north")
+        assert api.revalue(item, 3, status=403)["code"] == "OPERATION_NOT_ALLOWED"
+    assert [api.stock(item, at)["value"] for at in ("main", "north")] == ["10.00", "2.00"]
+    assert pick(api.revalue(item, 3), "delta reason value_delta") == (0, "REVALUED", "5.00")
+    assert [api.stock(item, at)["value"] for at in ("main", "north")] == ["15.00", "3.00"]

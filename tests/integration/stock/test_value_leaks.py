@@ -1,367 +1,261 @@
 """Value stays in the books where two features meet: counts, offline sales, undos, returns and retired products."""
 
-from collections import Counter
-from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
-from unittest.mock import patch
-from uuid import UUID
 
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import orders as order_rows
-from store_manager.dao import stocks as stock_rows
-from store_manager.errors import OutcomeUnknown
-from store_manager.maintenance.audit.findings import GracePeriod
-from store_manager.maintenance.audit.stocks import StockCheck
-from store_manager.models.orders import FULFILMENT
-from store_manager.services.indexes.sales_totals import EPOCH
-from store_manager.services.orders import stock_replay
-from store_manager.services.recovery import recovery
-from store_manager.services.reports import stock_scans
-from store_manager.services.stock import balances, flows, group_commit
-from store_manager.services.system import past_upgrades
 from tests.support.shop import shops
-from tests.support.shop.sale_items import new_item, one, pick
-from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import upgraded_at
-from tests.support.waiting import until
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.purchasing import transfer
+from tests.support.stories import Shop, note_moment
 
-pytestmark = pytest.mark.usefixtures("database")
-
-
-class Shop(Stockroom):
-    def stocked(self, units=10, unit_cost=4, **values):
-        item = new_item(on_hand=None, name=shops.new_key(), **values)
-        self.adjust(item, units, unit_cost=unit_cost)
-        return item
-
-    def count(self, item, quantity, location="main", **options):
-        return self.call("PUT", f"/stocks/{item['product_id']}?location={location}", quantity=quantity, **options)
-
-    def worth(self, item):
-        return pick(self.stock(item), "quantity value")
-
-    def report(self, name, item, names, query=""):
-        page = self.call("GET", f"/stocks/reports/{name}?product_id={item['product_id']}{query}")
-        return [pick(line, names) for line in page.get("stocks", page.get("write_offs"))]
-
-    def margin(self, item):
-        name = self.call("GET", f"/products/{item['product_id']}")["name"]
-        lines = self.call("GET", "/orders/reports/margins")["margins"]
-        return next((pick(line, "cost written_off") for line in lines if line["name"] == name), None)
-
-    def deliver_in_batch(self, item, *unit_costs, units=10):
-        line = {"product_id": item["product_id"], "delta": units, "reason": "RECEIVED"}
-        return self.call(
-            "POST", "/batches/adjustments", lines=[line | {"unit_cost": one} for one in unit_costs], status=207
-        )
-
-    def undo(self, batch):
-        lines = self.call("DELETE", f"/batches/{batch['batch_id']}", status=207)["lines"]
-        return [line["problem"] for line in lines if line["problem"]]
-
-    def order(self, item, units=10, unit_cost=4):
-        supplier = self.call("POST", "/suppliers", name=shops.new_key())
-        items = [one(item, quantity=units, unit_cost=unit_cost)]
-        order = self.call("POST", "/purchase-orders", supplier_id=supplier["supplier_id"], items=items)
-        url = f"/purchase-orders/{order['purchase_order_id']}"
-        self.call("POST", f"{url}/dispatch")
-        return url
-
-    def take_back_without_order(self, item, **more):
-        return self.call("POST", "/returns", items=[one(item, **more)], method="CARD")
+pytestmark = pytest.mark.usefixtures("after_set_up")
 
 
-@pytest.fixture
-def api(app):
-    return Shop(app)
-
-
-def note_moment():
-    """Return a moment after every change so far, and before the next one."""
-    moment = clocks.now()
-    until(lambda: clocks.now() > moment)
-    return f"{moment.isoformat(timespec='milliseconds')}Z"
-
-
-def interrupt_undo(api, batch, dao, write):
-    """Let a write of an undo get lost, and run recovery. Return the arguments of that write."""
-    with patch.object(dao, write, side_effect=OutcomeUnknown("The database did not respond.")) as lost:
-        assert api.undo(batch)
-    note_moment()
-    assert all(one.finished for one in recovery.recover(recovery.limits_of(0, 0)))
-    return lost.call_args.args
-
-
-def books_of(item):
-    """Return the known amounts of the main stock that are not zero, once the audit has found nothing."""
-    stock, sums = balances.get(UUID(item["product_id"])), Counter()
-    assert StockCheck(GracePeriod(timedelta(0))).inspect(stock.stock_id) == []
-    for _, parts in flows.split_since(stock_scans.walk_back(stock), EPOCH):
-        for flow, part in parts.items():
-            sums[flow.amount] += part.value or 0
-    assert sums.total() == (stock.value or 0)
-    return {name: value for name, value in sums.items() if value}
-
-
-@pytest.mark.parametrize("cost", [None, Decimal(1)])
-@pytest.mark.parametrize("mistake", [0, 10])
-def test_a_count_by_mistake_leaves_no_trace_once_it_is_corrected(api, cost, mistake):
-    item = api.stocked(100, cost=cost)
-    api.count(item, mistake)
-    assert api.count(item, 100)["value"] == "400.00"
-    assert (api.report("write-offs", item, "value"), books_of(item)) == ([], {"purchases": 400})
-
-
-@pytest.mark.usefixtures("chain")
-def test_an_empty_or_new_stock_takes_the_last_average(api):
-    item = api.stocked(1000, "0.0041", cost=Decimal(1))
-    assert api.count(item, 100, "north")["value"] == "0.41"
-    api.sell(one(item, quantity=999))
-    api.sell(one(item))  # worth 0.00
-    assert api.undo(api.deliver_in_batch(item, 400)) == []
-    assert api.adjust(item, 2000)["value_delta"] == "8.20"
-
-
-def test_an_offline_sale_of_a_sold_out_product_has_a_cost_and_is_taken_off_the_next_delivery(api):
-    item = api.stocked(2)
-    api.sell(one(item, quantity=2))
-    api.sell(one(item, quantity=3), sold_at=note_moment())
-    assert api.margin(item) == ("20.00", "0.00")
-    api.adjust(item, 2, unit_cost=5)
-    assert api.worth(item) == (0, "0.00")
-    [line] = api.deliver_in_batch(item, 5)["lines"]
-    assert (line["to"], api.worth(item)) == ({"quantity": 9}, (9, "45.00"))
-    assert books_of(item) == {"purchases": 68, "cost_of_sales": -23}
-
-
-def test_what_was_sold_of_an_unbooked_order_is_not_on_the_shelf(api):
-    item = new_item(on_hand=None, name=shops.new_key())
-    url = api.order(item)
-    api.sell(one(item, quantity=3), sold_at=note_moment())
-    api.call("POST", f"{url}/arrivals", items=[one(item, quantity=10)])
-    assert (api.worth(item), api.margin(item)) == ((7, "28.00"), ("12.00", "0.00"))
-    assert books_of(item) == {"purchases": 40, "cost_of_sales": -12}
-
-
-@pytest.mark.parametrize(("for_sale", "is_counted", "units"), [(True, False, 7), (True, True, 10), (False, False, 10)])
-def test_only_units_found_for_a_sale_since_the_last_count_are_taken_off_a_delivery(api, for_sale, is_counted, units):
-    item = new_item(on_hand=None)
-    api.adjust(item, 3, reason="FOUND", for_sale=for_sale)
-    api.sell(one(item, quantity=3))
-    if is_counted:
-        api.count(item, 0)
-    api.adjust(item, 10)
-    assert api.worth(item) == (units, None)
-
-
-@pytest.mark.parametrize("cost", [None, Decimal(1)])
-def test_a_return_without_a_receipt_reverses_what_the_stock_takes(api, cost):
-    item = api.stocked(cost=cost)
-    api.sell(one(item))
-    assert api.take_back_without_order(item)["lines"][0]["unit_cost"] == "4.00"
-    assert (api.margin(item), api.worth(item)) == (("0.00", "0.00"), (10, "40.00"))
-    api.take_back_without_order(item, restock=False)
-    assert (api.margin(item), api.worth(item)) == (("-4.00", "4.00"), (10, "40.00"))
-
-
-def test_margins_and_stock_agree_to_the_cent_on_many_returns_without_a_receipt(api):
-    item = api.stocked(3, "3.3333")
-    for units in (1, 1, 7, 1):
-        api.take_back_without_order(item, quantity=units)
-    assert Decimal(api.margin(item)[0]) == -books_of(item)["cost_of_sales"]
-
-
-def test_a_sale_that_arrives_after_the_count_takes_back_its_write_off(api):
-    item, sold_at = api.stocked(), note_moment()
-    api.count(item, 6)
-    api.sell(one(item, quantity=3), sold_at=sold_at)
-    assert api.report("write-offs", item, "missing missing_value value") == [(1, "4.00", "4.00")]
-    assert books_of(item) == {"purchases": 40, "cost_of_sales": -12, "losses": -4}
-
-
-def test_a_count_sets_units_that_were_sold_beyond_the_stock_against_the_missing_ones(api):
-    item = api.stocked()
-    api.count(item, 0)
-    api.sell(one(item, quantity=3), sold_at=note_moment())
-    api.count(item, 7)
-    assert books_of(item) == {"purchases": 40, "cost_of_sales": -12}
-
-
-def test_lost_units_turn_up_at_their_value_and_on_their_own_day_but_damaged_ones_do_not(api, travel):
-    item = api.stocked()
-    api.adjust(item, -1, reason="DAMAGED")
-    api.adjust(item, -2, reason="LOST")
-    api.revalue(item, 1)
-    travel.by(days=2)
-    assert api.adjust(item, 3, reason="FOUND")["value_delta"] == "9.67"
-    assert api.report("write-offs", item, "damaged lost missing value") == [(1, 0, 0, "4.00")]
-    later = f"&from={clocks.now() - timedelta(days=1):%F}"
-    assert api.report("write-offs", item, "quantity value", later) == [(-2, "-8.00")]
-
-
-def test_the_sign_of_an_adjustment_must_agree_with_its_reason(api):
-    item = api.stocked(50)
-    wrong = [(-5, "RECEIVED"), (-5, "FOUND"), (-5, "RETURNED"), (5, "LOST"), (5, "DAMAGED")]
-    for delta, reason in wrong:
-        assert api.adjust(item, delta, reason=reason, status=400)["errors"][0]["param"] == "reason"
-    lines = [{"product_id": item["product_id"], "delta": delta, "reason": reason} for delta, reason in wrong]
-    assert all(line["problem"] for line in api.call("POST", "/batches/adjustments", lines=lines, status=207)["lines"])
-    api.adjust(item, -5, reason="CORRECTION")
-    assert api.report("write-offs", item, "corrected corrected_value value") == [(5, "20.00", "20.00")]
-
-
-@pytest.mark.parametrize("sold", [0, 1])
-def test_an_undo_takes_back_the_first_value_that_its_delivery_gave(api, sold):
-    item = new_item(on_hand=10, name=shops.new_key())
-    batch = api.deliver_in_batch(item, 400)
-    if sold:
-        api.sell(one(item))
-    assert api.undo(batch) == []
-    moment = note_moment()
-    assert (api.worth(item), books_of(item)) == ((10 - sold, None), {})
-    assert api.margin(item) == (("0.00", "0.00") if sold else None)
-    api.revalue(item, 1)
-    assert api.report("inventory", item, "value", f"&at={moment}") == [(None,)]
-    assert api.margin(item) == (("1.00", "0.00") if sold else None)
-
-
-def test_an_undo_corrects_the_cost_of_what_has_left_since(api):
-    item = api.stocked()
-    batch = api.deliver_in_batch(item, 400, 400)
-    sale = api.sell(one(item, quantity=2))
-    api.on(sale, "returns", items=[one(item)])
-    order = api.place(one(item, quantity=2))
-    api.on(order, "payment")
-    api.on(order, "fulfilment", items=[one(item)])
-    api.on(order, "fulfilment")
-    api.adjust(item, -1, reason="DAMAGED")
-    assert api.undo(batch) == []
-    assert (api.worth(item), api.margin(item)) == ((6, "24.00"), ("12.00", "0.00"))
-    assert api.report("write-offs", item, "damaged_value") == [("4.00",)]
-    api.on(sale, "returns", items=[one(item)])
-    assert books_of(item) == {"purchases": 40, "cost_of_sales": -8, "losses": -4}
-
-
-def test_recovery_finishes_an_undo(api, travel):
-    item = new_item(on_hand=None, name=shops.new_key())
-    batch = api.deliver_in_batch(item, 400)
-    api.sell(one(item))
-    api.adjust(item, 10, unit_cost=4)
-    interrupt_undo(api, batch, order_rows, "replace_stock_values")
-    assert api.margin(item)[0] == "4.00"
-    travel.by(minutes=5)  # the batch waits for late writes
-    assert api.undo(batch) == []
-    assert (api.worth(item), api.margin(item)) == ((9, "36.00"), ("4.00", "0.00"))
-    assert books_of(item) == {"purchases": 40, "cost_of_sales": -4}
-
-
-def test_an_undo_that_reaches_the_stock_after_recovery_changes_nothing(api):
-    item = api.stocked()
-    batch = api.deliver_in_batch(item, 400)
-    api.sell(one(item))
-    stock_rows.commit(*interrupt_undo(api, batch, stock_rows, "commit"))
-    assert (api.worth(item), api.margin(item)[0]) == ((19, "3838.00"), "202.00")
-
-
-@contextmanager
-def storing_without(**columns):
-    """Let new movements have these empty columns, as those of a version that lacks them."""
-    build = group_commit._build_movement
-    with pytest.MonkeyPatch.context() as older:
-        older.setattr(group_commit, "_build_movement", lambda *given: build(*given).replace(**columns))
+@pytest.fixture(scope="module", autouse=True)
+def _chain(database):  # noqa: ARG001
+    with chain_of_shops():
         yield
 
 
-def test_a_persons_note_makes_no_undo_in_the_stock_or_in_its_ledger(api):
-    item = api.stocked()
-    with storing_without(is_undo=None):
-        assert api.undo(api.deliver_in_batch(item, 4)) == []
-    assert api.undo(api.deliver_in_batch(item, 4)) == []
-    api.adjust(item, -1, reason="CORRECTION", note="Taken back: by the driver")
-    stock = balances.get(UUID(item["product_id"]))
-    stock_rows.copy_to_ledger(stock, stock_rows.list_unarchived(stock, limit=10))
-    for read in (stock, stock.replace(drained=stock.version)):
-        corrections = [row for row in stock_scans.walk_back(read) if row.delta < 0]
-        assert [flows.is_undo(row) for row in corrections] == [False, True, True]
-        assert [row.is_undo for row in corrections] == [False, True, None]
+@pytest.fixture
+def shop(app):
+    return Shop(app)
+
+
+def receive(shop, units, unit_cost, location="main"):
+    return shop.adjust(shop.units(1), units, location, unit_cost=unit_cost)
+
+
+def read_inventory(shop, query=""):
+    lines = shop.get(f"/stocks/reports/inventory?product_id={shop.product_id}{query}")["stocks"]
+    return [line["value"] for line in lines]
+
+
+# Counts
+
+
+@pytest.mark.parametrize(("days_between", "value"), [(1, "5.50"), (0, "7.43")])
+def test_the_last_unit_after_a_surplus_and_a_dear_delivery_has_the_average_cost(shop, travel, days_between, value):
+    receive(shop, 2, 1)
+    travel.by(days=days_between)
+    shop.count(5)
+    travel.by(days=days_between)
+    receive(shop, 5, 10)
+    shop.sell(shop.units(6))
+    assert shop.count(1)["value"] == value
+    assert shop.read_figures()["closing"] == Decimal(value)
+
+
+@pytest.mark.parametrize("typed", [(0,), (400,), (4, 0, 400)])
+def test_a_count_by_mistake_leaves_no_trace_if_it_is_corrected_on_its_day(shop, typed):
+    receive(shop, 100, 4)
+    for quantity in typed:
+        shop.count(quantity)
+    assert shop.count(100)["value"] == "400.00"
+    assert (shop.read_write_offs("value"), shop.read_figures()) == ([], {"purchases": 400, "closing": 400})
+
+
+def test_on_a_later_day_only_an_undo_cancels_a_count(shop, travel):
+    receive(shop, 10, 4)
+    mistake = shop.batch("counts", quantity=4)
+    travel.by(days=1)
+    assert shop.undo(mistake) is None
+    assert shop.read_figures() == {"purchases": 40, "closing": 40}
+    shop.count(4)
+    travel.by(days=1)
+    shop.count(10)
+    assert shop.read_figures() == {"purchases": 40, "losses": -24, "surpluses": 24, "closing": 40}
+
+
+def test_lost_units_turn_up_on_their_day_but_damaged_ones_do_not(shop):
+    receive(shop, 10, 4)
+    shop.adjust(shop.units(1), -1, reason="DAMAGED")
+    shop.adjust(shop.units(1), -2, reason="LOST")
+    assert shop.adjust(shop.units(1), 3, reason="FOUND")["value_delta"] == "12.00"
+    assert shop.read_write_offs("damaged lost missing value") == [(1, 0, 0, "4.00")]
+    assert shop.read_figures() == {"purchases": 40, "losses": -4, "surpluses": 4, "closing": 40}
+
+
+def test_a_count_stands_without_a_loss_when_an_arrival_of_an_earlier_day_never_came(shop, travel):
+    receive(shop, 5, 4)
+    order = shop.buy(10, 400)
+    travel.by(days=1)
+    shop.count(5)
+    travel.by(days=1)
+    order.post("corrections", shop.units(10))
+    assert (shop.worth(), shop.read_figures(order)) == ((5, "20.00"), {"purchases": 20, "closing": 20})
+
+
+def test_an_empty_or_new_stock_has_the_cost_of_the_chain(shop):
+    receive(shop, 1000, "0.0041")
+    assert shop.count(100, "north")["value"] == "0.41"
+    shop.sell(shop.units(1000))
+    assert shop.adjust(shop.units(1), 2000)["value_delta"] == "8.20"
+
+
+def test_the_sign_of_an_adjustment_must_agree_with_its_reason(shop):
+    receive(shop, 50, 4)
+    for delta, reason in [(-5, "RECEIVED"), (-5, "FOUND"), (-5, "RETURNED"), (5, "LOST"), (5, "DAMAGED")]:
+        assert shop.adjust(shop.units(1), delta, reason=reason, status=400)["errors"][0]["param"] == "reason"
+        assert shop.batch("adjustments", delta=delta, reason=reason)["lines"][0]["problem"]
+    shop.adjust(shop.units(1), -5, reason="CORRECTION", note="Taken back: by the driver")  # an undo has such a note
+    assert shop.read_write_offs("corrected corrected_value value") == [(5, "20.00", "20.00")]
+
+
+# Offline sales
+
+
+def test_an_offline_sale_has_the_cost_of_its_own_day(shop, travel):
+    receive(shop, 2, 1)
+    sold_at = note_moment()
+    travel.by(days=1)
+    receive(shop, 8, 10)
+    assert shop.worth() == (10, "82.00")
+    shop.sell(shop.units(2), sold_at=sold_at)
+    assert (shop.worth(), shop.read_margin()) == ((8, "80.00"), ("2.00",))
+    assert shop.read_figures() == {"purchases": 82, "cost_of_sales": -2, "closing": 80}
+
+
+def test_goods_that_were_sold_ahead_are_owed_until_their_delivery_brings_its_price(shop, travel):
+    receive(shop, 2, 4)
+    shop.sell(shop.units(5), sold_at=note_moment())
+    assert (shop.worth(), shop.read_margin()) == ((0, "0.00"), ("20.00",))
+    travel.by(days=1)
+    [line] = shop.batch("adjustments", delta=10, reason="RECEIVED", unit_cost=5)["lines"]
+    assert (line["to"], shop.worth()) == ({"quantity": 7}, (7, "35.00"))
+    assert shop.read_figures() == {"purchases": 58, "cost_of_sales": -23, "closing": 35}
+
+
+@pytest.mark.parametrize(("for_sale", "is_counted", "units"), [(True, False, 7), (True, True, 10), (False, False, 10)])
+def test_only_units_found_for_a_sale_since_the_last_count_are_taken_off_a_delivery(shop, for_sale, is_counted, units):
+    shop.adjust(shop.units(1), 3, reason="FOUND", for_sale=for_sale)
+    shop.sell(shop.units(3))
+    if is_counted:
+        shop.count(0)
+    receive(shop, 10, 4)
+    assert (shop.worth(), shop.read_figures()["closing"]) == ((units, f"{4 * units}.00"), 4 * units)
+
+
+def test_a_sale_that_arrives_after_the_count_takes_back_its_write_off(shop, travel):
+    receive(shop, 10, 4)
+    sold_at = note_moment()
+    travel.by(days=1)
+    shop.count(6)
+    travel.by(days=1)
+    shop.sell(shop.units(3), sold_at=sold_at)
+    assert shop.read_write_offs("missing missing_value value") == [(1, "4.00", "4.00")]
+    assert shop.read_figures() == {"purchases": 40, "cost_of_sales": -12, "losses": -4, "closing": 24}
+
+
+def test_a_count_sets_units_that_were_sold_beyond_the_stock_against_the_missing_ones(shop):
+    receive(shop, 10, 4)
+    shop.count(0)
+    shop.sell(shop.units(3), sold_at=note_moment())
+    shop.count(7)
+    assert shop.read_figures() == {"purchases": 40, "cost_of_sales": -12, "closing": 28}
+
+
+# The first cost
+
+
+def test_a_branchs_first_delivery_gives_the_chains_initial_stock_its_cost(shop, travel):
+    shop.count(10)
+    transfer(shop, shop.units(5)).sent().post("arrivals", shop.units(5))
+    assert shop.worth() == (5, None)
+    travel.by(days=1)
+    receive(shop, 5, 4, "north")
+    assert (shop.worth(), shop.worth("north")) == ((5, "20.00"), (10, "40.00"))
+    assert shop.read_figures() == {"initial_stock": 40, "purchases": 20, "closing": 60}
+
+
+def test_the_undo_of_the_only_cost_leaves_no_value_at_any_location(shop):
+    shop.count(5, "north")
+    mistake = shop.batch("adjustments", delta=5, reason="RECEIVED", unit_cost=40, location="north")
+    transfer(shop, shop.units(2), source="north", to="main").sent().post("arrivals", shop.units(2))
+    shop.sell(shop.units(1))
+    assert shop.read_margin() == ("40.00",)
+    assert shop.undo(mistake) is None
+    assert (shop.worth(), shop.worth("north"), shop.read_figures()) == ((1, None), (3, None), {})
+    assert shop.read_margin() == ("0.00",)
+
+
+# Returns
 
 
 @pytest.mark.parametrize(
-    ("unit_cost", "value", "books"), [(None, None, {}), (4, "36.00", {"purchases": 40, "cost_of_sales": -4})]
+    ("unit_costs", "sold", "returned", "returned_at"),
+    [((6, 4), 14, 5, 6), ((6, 4), 14, 5, 4), ((6, 4), 9, 10, 4), ((4, 6), 8, 10, 6)],
 )
-def test_the_undo_of_imported_purchase_orders_does_the_same(api, unit_cost, value, books):
-    item, supplier = api.stocked(unit_cost=unit_cost), api.call("POST", "/suppliers", name=shops.new_key())["name"]
-    items = [one(item, quantity=10, received=10, unit_cost=400)]
-    lines = [{"number": shops.new_key(), "supplier": supplier, "items": items} for _ in range(2)]
-    batch = api.call("POST", "/batches/purchases", lines=lines, status=207)
-    api.sell(one(item))
-    assert api.undo(batch) == []
-    assert (api.worth(item), api.margin(item)[0]) == ((9, value), "4.00" if value else "0.00")
-    assert books_of(item) == books
+def test_a_return_to_a_supplier_leaves_the_other_units_their_cost(shop, unit_costs, sold, returned, returned_at):
+    orders = {unit_cost: shop.buy(10, unit_cost) for unit_cost in unit_costs}
+    shop.sell(shop.units(sold))
+    orders[returned_at].post("returns", shop.units(returned))
+    left, credit = 20 - sold - returned, returned * returned_at
+    assert shop.worth() == (left, f"{5 * left}.00")
+    cost_of_sales = 5 * sold + 5 * returned - credit
+    expected = {"purchases": 100, "supplier_returns": -credit, "cost_of_sales": -cost_of_sales, "closing": 5 * left}
+    assert shop.read_figures(*orders.values()) == expected
 
 
-def test_an_undo_of_version_1_1_counts_against_its_original(api, travel):
-    item = api.stocked()
-    line = {"product_id": item["product_id"], "delta": -2, "reason": "LOST"}
-    batches = [api.deliver_in_batch(item, 4), api.call("POST", "/batches/adjustments", lines=[line], status=207)]
-    travel.by(days=2)
-    with storing_without(is_undo=None, flows={}):
-        assert [api.undo(batch) for batch in batches] == [[], []]
-        api.count(item, 0)
-        assert api.count(item, 10)["value"] == "40.00"
-    with upgraded_at(clocks.now(), past_upgrades.TO_1_2):
-        assert books_of(item) == {"purchases": 40, "losses": -40, "surpluses": 40}
-        later = f"&from={clocks.now() - timedelta(days=1):%F}"
-        assert api.report("write-offs", item, "lost missing corrected value", later) == [(-2, 10, 0, "32.00")]
+def test_a_customers_return_brings_the_cost_of_its_sale(shop, travel):
+    receive(shop, 1, 4)
+    sale = shop.sell(shop.units(1))
+    travel.by(days=1)
+    receive(shop, 1, 6)
+    shop.on(sale, "returns", items=[shop.units(1)], location="north")
+    assert (shop.worth(), shop.worth("north"), shop.read_margin()) == ((1, "5.00"), (1, "5.00"), ("0.00",))
+    assert shop.read_figures() == {"purchases": 10, "closing": 10}
 
 
-def test_a_past_stock_does_not_follow_todays_product(api):
-    valued, estimated = api.stocked(), new_item(on_hand=11)
-    api.call("PATCH", f"/products/{estimated['product_id']}", cost=4)
-    api.adjust(estimated, -1, reason="LOST")
+def test_a_return_that_is_not_restocked_is_a_loss(shop):
+    receive(shop, 10, 4)
+    shop.on(shop.sell(shop.units(2)), "returns", items=[shop.units(2, restock=False)])
+    assert shop.read_write_offs("damaged damaged_value value") == [(2, "8.00", "8.00")]
+    assert shop.read_figures() == {"purchases": 40, "losses": -8, "closing": 32}
+
+
+def test_a_return_without_a_receipt_has_the_cost_of_its_day(shop):
+    receive(shop, 10, 4)
+    shop.sell(shop.units(1))
+    shop.call("POST", "/returns", items=[shop.units(1)], method="CARD")
+    assert (shop.read_margin("cost written_off"), shop.worth()) == (("0.00", "0.00"), (10, "40.00"))
+    shop.call("POST", "/returns", items=[shop.units(1, restock=False)], method="CARD")
+    assert (shop.read_margin("cost written_off"), shop.worth()) == (("-4.00", "4.00"), (10, "40.00"))
+    assert shop.read_figures() == {"purchases": 40, "cost_of_sales": 4, "losses": -4, "closing": 40}
+
+
+# Products that change
+
+
+def test_a_past_stock_does_not_follow_todays_product(shop, travel):
+    url = f"/products/{shop.product_id}"
+    shop.count(11)
+    shop.call("PATCH", url, cost=4)
+    shop.adjust(shop.units(1), -1, reason="LOST")
     moment = note_moment()
-    api.call("PATCH", f"/products/{valued['product_id']}", tracked=False)
-    for cost in (5, 6):
-        api.call("PATCH", f"/products/{estimated['product_id']}", cost=cost)
-    assert [api.report("inventory", item, "value", f"&at={moment}") for item in (valued, estimated)] == [
-        [("40.00",)]
-    ] * 2
-    assert api.report("write-offs", estimated, "value") == [("4.00",)]
-    assert api.report("inventory", estimated, "value") == [("60.00",)]
+    travel.by(days=2)
+    shop.call("PATCH", url, cost=6)
+    shop.call("PATCH", url, tracked=False)
+    for query in (f"&at={moment}", f"&day={clocks.now() - timedelta(days=1):%F}", ""):
+        assert read_inventory(shop, query) == ["40.00"]
+    assert shop.read_write_offs("value") == [("4.00",)]
 
 
 @pytest.mark.parametrize(("verb", "body"), [("DELETE", None), ("PATCH", {"tracked": False})])
-def test_what_is_left_of_a_retired_or_untracked_product_has_one_value_and_can_be_cleared(api, verb, body):
-    category = shops.new_key()
-    item = api.stocked(6, category=category)
-    api.request(verb, f"/products/{item['product_id']}", body)
+def test_what_is_left_of_a_retired_or_untracked_product_has_one_value_and_can_be_cleared(shop, verb, body):
+    category, stock = shops.new_key(), f"/stocks/{shop.product_id}"
+    shop.call("PATCH", f"/products/{shop.product_id}", category=category)
+    receive(shop, 6, 4)
+    shop.request(verb, f"/products/{shop.product_id}", body)
     for query in ("", f"?at={note_moment()}"):
-        lines = api.call("GET", f"/stocks/reports/value{query}")["categories"]
+        lines = shop.get(f"/stocks/reports/value{query}")["categories"]
         assert [line["at_cost"] for line in lines if line["category"] == category] == ["24.00"]
-    api.adjust(item, 1, status=404)
-    api.count(item, 7, status=404)
-    api.count(item, 6)
-    api.adjust(item, -2, reason="DAMAGED")
-    api.count(item, 0)
-    assert (api.report("inventory", item, "value"), api.report("write-offs", item, "value")) == ([], [("24.00",)])
-
-
-def test_an_undo_corrects_a_restored_sale_that_has_no_value_yet(api):
-    item = api.stocked()
-    batch = api.deliver_in_batch(item, 400)
-    assert order_rows.replace_stock_values(order_rows.find(UUID(api.sell(one(item))["order_id"])), {})
-    assert api.undo(batch) == []
-    assert (api.margin(item)[0], books_of(item)) == ("4.00", {"purchases": 40, "cost_of_sales": -4})
-
-
-def test_a_restored_sale_keeps_the_cost_that_an_undo_corrects_at_the_same_time(api):
-    corrected, restored = api.stocked(), api.stocked()
-    batch = api.deliver_in_batch(corrected, 400)
-    read_before_undo = order_rows.find(UUID(api.sell(one(corrected), one(restored))["order_id"]))
-    assert api.undo(batch) == []
-    taken = stock_replay.Taken(read_before_undo.head.order_id, FULFILMENT, UUID(restored["product_id"]), Decimal(3))
-    stock_replay.store_values(read_before_undo, [taken])
-    assert [api.margin(item)[0] for item in (corrected, restored)] == ["4.00", "3.00"]
+    shop.adjust(shop.units(1), 1, status=404)
+    shop.call("PUT", stock, quantity=7, status=404)
+    shop.count(6)
+    shop.adjust(shop.units(1), -2, reason="DAMAGED")
+    shop.count(0)
+    assert (read_inventory(shop), shop.read_write_offs("value")) == ([], [("24.00",)])

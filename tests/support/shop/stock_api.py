@@ -1,5 +1,8 @@
 """Short calls of the API for stocks and their value."""
 
+from decimal import Decimal
+
+from store_manager.services.reports.roll_forward import CHANGES
 from tests.support.shop.tills import TillClient
 
 
@@ -13,3 +16,9 @@ class Stockroom(TillClient):
 
     def revalue(self, item, unit_cost, **body):
         return self.call("POST", f"/stocks/{item['product_id']}/revaluations", unit_cost=unit_cost, **body)
+
+    def roll_forward(self, product_id, period, location="all"):
+        """Return the figures of a product that are not zero, once they add up. `period` is a query."""
+        report = self.get(f"/stocks/reports/roll-forward?{period}&location={location}&product_id={product_id}")
+        assert sum(Decimal(report[name]) for name in ("opening", *CHANGES)) == Decimal(report["closing"])
+        return {name: report[name] for name in ("opening", *CHANGES, "closing") if Decimal(report[name])}

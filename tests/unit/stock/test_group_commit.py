@@ -15,17 +15,17 @@ from cassandra import WriteTimeout, WriteType
 from structlog.testing import capture_logs
 
 from store_manager.dao import intents as intent_rows
-from store_manager.dao import products as product_rows
 from store_manager.dao import stocks as stock_rows
+from store_manager.dao import valuations as valuation_rows
 from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.stocks import Action
-from store_manager.services.stock import averages, backoff, group_commit, ledger_archive
+from store_manager.services.stock import backoff, group_commit, ledger_archive
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.group_commit import GroupCommits, await_completion
 from store_manager.services.stock.operations import Operation
-from store_manager.services.system import leases
+from store_manager.services.system import leases, upgrades
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -101,8 +101,8 @@ def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     for name in ("find", "find_operations", "commit", "list_unarchived", "copy_to_ledger"):
         monkeypatch.setattr(stock_rows, name, getattr(made, name))
     monkeypatch.setattr(leases, "hold_for_a_term", lambda *_: True)
-    monkeypatch.setattr(averages, "find", lambda *_: None)
-    monkeypatch.setattr(product_rows, "find", lambda _: None)  # a product that no list of low stock can have
+    monkeypatch.setattr(upgrades, "is_finished", lambda: True)
+    monkeypatch.setattr(valuation_rows, "note_change", lambda *_: None)
     return made
 
 

@@ -144,6 +144,7 @@ def test_an_operation_on_another_version_is_refused() -> None:
 
 
 NEED_UNITS = [Action.RESERVE, Action.TAKE]
+OTHER_ACTIONS = [action for action in Action if action not in (*NEED_UNITS, Action.RECOST)]  # only old rows have that
 
 operations = st.one_of(
     [
@@ -154,7 +155,7 @@ operations = st.one_of(
             quantity=st.integers(min_value=least, max_value=20),
             order_version=st.integers(min_value=1, max_value=9),
         )
-        for verbs, least in ((NEED_UNITS, 1), ([action for action in Action if action not in NEED_UNITS], 0))
+        for verbs, least in ((NEED_UNITS, 1), (OTHER_ACTIONS, 0))
     ]
 )
 
