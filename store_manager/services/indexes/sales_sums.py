@@ -39,7 +39,7 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.services.indexes import periods, sales_totals
+from store_manager.services.indexes import periods, sales_totals, sold_lines
 from store_manager.services.indexes.periods import DAY, Length, Period
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension
 from store_manager.services.requests import long_reports
@@ -53,7 +53,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order
     from store_manager.models.sales import LocationSum
-    from store_manager.services.indexes.sales_totals import Totals
+    from store_manager.services.indexes.sales_totals import Sold, Totals
 
 CLOSED_AFTER = timedelta(minutes=1)
 """Nearly every order is placed within this time; one that takes longer costs a statement more."""
@@ -180,17 +180,33 @@ class Reading:
 
     def find(self, subject: Subject, timezone: tzinfo) -> Totals:
         """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone."""
+        whole = self.read_whole(subject, self._cut(timezone))
+        for sales in self._sum_last_minutes():
+            whole.add(sales.sum_of(subject))
+        return whole.totals
+
+    def walk(self, subject: Subject, timezone: tzinfo) -> Iterator[Totals]:
+        """Yield what `find` adds up, oldest first, and no more than about a month at a time."""
+        for _, some in groupby(self._cut(timezone), key=lambda period: period.until):
+            yield self.read_whole(subject, list(some)).totals
+        whole = Sum()
+        for sales in self._sum_last_minutes():
+            whole.add(sales.sum_of(subject))
+        yield whole.totals
+
+    def _cut(self, timezone: tzinfo) -> list[Period]:
+        """Return the closed periods of the range, without the months before the first order and after the last."""
         if not self.days:
-            return {}
+            return []
         start = max(self.start, periods.month_of(_midnight(min(self.days)), timezone).start)
         end = min(self.end, periods.month_of(_midnight(max(self.days)) + DAY, timezone).end)
-        whole = self.read_whole(subject, periods.cut(start, min(end, self.closed), timezone))
+        return periods.cut(start, min(end, self.closed), timezone)
+
+    def _sum_last_minutes(self) -> list[_Sales]:
         if self._last_minutes is None:
             listed = self.list_orders(max(self.start, self.closed), self.end)
             self._last_minutes = list(_sum_orders(dict(listed)).values())
-        for sales in self._last_minutes:
-            whole.add(sales.sum_of(subject))
-        return whole.totals
+        return self._last_minutes
 
     def read_whole(self, subject: Subject, wanted: list[Period]) -> Sum:
         """Return the sum of all these periods, which are in their order."""
@@ -479,8 +495,12 @@ def _differs(parts: list[str], again: Sum) -> bool:
     stored, made = sales_totals.decode(parts), again.totals
     return again.is_final and (
         stored.keys() != made.keys()
-        or any(sold != made[key] and replace(sold, label=made[key].label) != made[key] for key, sold in stored.items())
+        or any(sold != made[key] and _to_figures(sold) != _to_figures(made[key]) for key, sold in stored.items())
     )
+
+
+def _to_figures(sold: Sold) -> Sold:
+    return replace(sold, label=None, lines=sold_lines.sort(sold.lines))
 
 
 # In the background

@@ -18,11 +18,12 @@ from store_manager.models.order_money import read_pricing
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import OrderStatus
 from store_manager.money import round_amount
-from store_manager.services.indexes import periods
+from store_manager.services.indexes import periods, sold_lines
+from store_manager.services.indexes.sold_lines import MAX_JSON_NUMBER, SoldLine
 from store_manager.services.text import actor_names, normalization
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Iterator
 
     from store_manager.models.order_money import LinePricing
     from store_manager.models.orders import Order, OrderLine, OrderRow
@@ -32,9 +33,10 @@ EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
 MONEY_PLACES = 4
 """Amounts are summed as whole numbers of 1/10,000: no currency has more decimal places."""
 
-MAX_JSON_NUMBER = 2**63 - 1
-
 ENTRIES_PER_PART = 2_000
+
+LINE_BYTES_PER_ENTRY = 150
+"""So many bytes of lines count as a further entry of a part."""
 
 _WITH_SAVING, _WITH_WRITE_OFF = 2, 4
 """The lengths of a stored key with its further amounts."""
@@ -51,11 +53,17 @@ class Dimension(StrEnum):
     CUSTOMER = "customer"
     PROMOTION = "promotion"
     CLERK = "clerk"
+    LINES = "lines"
+    """By product, with `Sold.lines`. Version 1.5.0 neither reads nor writes these sums."""
 
 
 @dataclass(slots=True)
 class Sold:
-    """What was sold under one key of `Totals`. Amounts are in 1/10,000, and None where no sale had such an amount."""
+    """What was sold under one key of `Totals`. Amounts are in 1/10,000, and None where no sale had such an amount.
+
+    No report reads the three amounts about costs: see `services.reports.cost_of_sales`. They are kept as version 1.5.0
+    makes them, because its servers share these sums.
+    """
 
     orders: int
     units: int
@@ -69,6 +77,8 @@ class Sold:
     """The cost of returned units that did not go back into the stock."""
     saving: int | None = None
     """What a promotion took off."""
+    lines: str = ""
+    """The lines of a product, as `sold_lines` writes them."""
 
     def add(self, later: Sold) -> None:
         """Add the sales of a later period, whose label is newer."""
@@ -76,6 +86,7 @@ class Sold:
         self.units += later.units
         self.revenue += later.revenue
         self.label = later.label
+        self.lines += later.lines
         if later.cost is not None:
             self.costed_revenue = (self.costed_revenue or 0) + (later.costed_revenue or 0)
             self.cost = (self.cost or 0) + later.cost
@@ -85,9 +96,8 @@ class Sold:
             self.saving = (self.saving or 0) + later.saving
 
     def reversed(self) -> Sold:
-        """Return what takes these orders with their units, revenue and cost off a sum."""
-        costs = (None if amount is None else -amount for amount in (self.costed_revenue, self.cost))
-        return Sold(-self.orders, -self.units, -self.revenue, self.label, *costs)
+        """Return what takes these orders with their units and revenue off a sum."""
+        return Sold(-self.orders, -self.units, -self.revenue, self.label)
 
     def copy(self) -> Sold:
         """Return a copy, several times faster than `dataclasses.replace`."""
@@ -100,6 +110,7 @@ class Sold:
             self.cost,
             self.written_off,
             self.saving,
+            self.lines,
         )
 
 
@@ -123,33 +134,36 @@ def total_order(order: Order, placed_at: datetime) -> dict[Dimension, Totals]:
     Taxes and gift cards are not revenue. In sums over several products, a weighed or measured line counts as one unit.
     A return without an order and an imported credit note take units off, but count as no order.
     """
-    products, promotions, pieces = _total_lines(order)
+    quarter_hour = (placed_at - EPOCH) // periods.QUARTER_HOUR
+    clerk, clerk_name = name_clerk(order)
+    products, promotions, pieces, lines = _total_lines(order, quarter_hour, clerk)
     _use_stock_values(order, products)
     if not products:
-        return {dimension: {} for dimension in Dimension}
+        return {dimension: {} for dimension in Dimension} | {Dimension.LINES: lines}
     for sold in (*products.values(), *promotions.values()):
         sold.orders = min(sold.orders, 1)  # several lines are still one order
     sale = total(products.values())
     sale.orders = min(sale.orders, 1)
     sale.units = pieces
-    quarter_hour = (placed_at - EPOCH) // periods.QUARTER_HOUR
     customer_id = order.head.user_id
     return {
         Dimension.TIME: {quarter_hour: sale},
         Dimension.PRODUCT: products,
         Dimension.CUSTOMER: {customer_id.hex: sale} if customer_id else {},
         Dimension.PROMOTION: promotions,
-        Dimension.CLERK: _total_clerk(order, sale),
+        Dimension.CLERK: {clerk: replace(sale, label=clerk_name)},
+        Dimension.LINES: lines,
     }
 
 
-def _total_lines(order: Order) -> tuple[Totals, Totals, int]:
-    """Return what the lines of an order sold by product and by promotion, and how many pieces that is.
+def _total_lines(order: Order, quarter_hour: int, clerk: str) -> tuple[Totals, Totals, int, Totals]:
+    """Return what an order sold by product and by promotion, how many pieces that is, and its lines by product.
 
     For example, 3 mugs and 450 g of cheese are 4 pieces.
     """
     products: Totals = {}
     promotions: Totals = {}
+    lines: Totals = {}
     pieces = 0
     taxes_refunded, not_restocked = _sum_returns(order)
     for line in order.present_lines:
@@ -158,6 +172,21 @@ def _total_lines(order: Order) -> tuple[Totals, Totals, int]:
         row = line.row
         sold = _total_line(line, taxes_refunded[row.line])
         _note_costs(sold, line.pricing, not_restocked[row.line])
+        written_off_units = not_restocked[row.line] if line.pricing.tracked else 0
+        if sold.units or sold.revenue or written_off_units:
+            kept = SoldLine(
+                quarter_hour,
+                clerk,
+                units=sold.units,
+                revenue=sold.revenue,
+                written_off_units=written_off_units,
+                is_tracked=line.pricing.tracked,
+                own_cost=sold.cost,
+                own_written_off=sold.written_off or 0,
+            )
+            add(
+                lines, {row.product_id.hex: Sold(0, sold.units, sold.revenue, sold.label, lines=sold_lines.write(kept))}
+            )
         has_any_figure = sold.units or sold.revenue or sold.cost or sold.written_off
         if not has_any_figure:
             continue
@@ -168,7 +197,7 @@ def _total_lines(order: Order) -> tuple[Totals, Totals, int]:
             pieces += max(-1, min(sold.units, 1))
         else:
             pieces += sold.units
-    return products, promotions, pieces
+    return products, promotions, pieces, lines
 
 
 def _sum_returns(order: Order) -> tuple[defaultdict[int, Decimal], defaultdict[int, int]]:
@@ -196,7 +225,7 @@ def _total_line(line: OrderLine, taxes_refunded: Decimal) -> Sold:
 
 
 def _use_stock_values(order: Order, products: Totals) -> None:
-    """Replace the costs of the lines by the value that left the stock, where that is known."""
+    """Replace the costs of the lines by the values that version 1.5.0 keeps in an order, as its sums do."""
     for product_id, goods in value_goods(order).items():
         is_counted = product_id.hex in products or goods.written_off
         if goods.value is None or not is_counted:
@@ -213,11 +242,11 @@ def _label_of(row: OrderRow) -> list[str]:
     return list(read_pricing(row.pricing).base_label or (row.sku, row.name))
 
 
-def _total_clerk(order: Order, sale: Sold) -> Totals:
-    """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
+def name_clerk(order: Order) -> tuple[str, str | None]:
+    """Return the key and the name of the clerk who made a sale. An imported sale has none."""
     signature = None if order.terms.imported_number else order.name_for(OrderStatus.PENDING)
     name = actor_names.names_in(signature)[0] if signature else None
-    return {normalization.normalize_code(name or "").encode().hex(): replace(sale, label=name)}
+    return normalization.normalize_code(name or "").encode().hex(), name
 
 
 def _total_savings(order: Order, line: OrderLine, units: int, amount: int) -> Totals:
@@ -268,6 +297,10 @@ def add_part(totals: Totals, part: str) -> None:
             sold.revenue += int(revenue)
             sold.label = label
     for further in columns[5:]:
+        if isinstance(further, dict):
+            for name, lines in zip(names, further["lines"], strict=True):
+                totals[name].lines += lines
+            continue
         sold = totals[further[0]]
         if len(further) == _WITH_SAVING:
             sold.saving = (sold.saving or 0) + int(further[1])
@@ -281,19 +314,34 @@ def add_part(totals: Totals, part: str) -> None:
 def encode(totals: Totals) -> list[str]:
     """Return the totals in parts, at least one; the same ones for the same sales.
 
-    A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts.
+    A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts,
+    or else an object with the lines of all keys.
     """
-    names = sorted(totals)
     parts = []
-    for first in range(0, len(names) or 1, ENTRIES_PER_PART):
-        some = names[first : first + ENTRIES_PER_PART]
+    for some in _split_keys(totals):
         sold = [totals[name] for name in some]
         orders, units, labels = [one.orders for one in sold], [one.units for one in sold], [one.label for one in sold]
         # JSON's numbers end at 64 bits here.
         revenues = [one.revenue if abs(one.revenue) <= MAX_JSON_NUMBER else str(one.revenue) for one in sold]
-        further = [[name, *amounts] for name in some if (amounts := _write_further_amounts(totals[name]))]
+        further: list[Any] = [[name, *amounts] for name in some if (amounts := _write_further_amounts(totals[name]))]
+        if any(lines := [one.lines for one in sold]):
+            further.append({"lines": lines})
         parts.append(orjson.dumps([some, orders, units, revenues, labels if any(labels) else None, *further]).decode())
     return parts
+
+
+def _split_keys(totals: Totals) -> Iterator[list[Any]]:
+    """Yield the sorted keys of each part."""
+    some: list[Any] = []
+    entries = 0
+    for name in sorted(totals):
+        if entries >= ENTRIES_PER_PART:
+            yield some
+            some = []
+            entries = 0
+        some.append(name)
+        entries += 1 + len(totals[name].lines) // LINE_BYTES_PER_ENTRY
+    yield some
 
 
 def _write_further_amounts(sold: Sold) -> list[str]:

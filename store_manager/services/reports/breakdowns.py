@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass
 from datetime import UTC
 from typing import TYPE_CHECKING
 
-from store_manager.money import round_amount
-from store_manager.services.indexes import sales_totals
-from store_manager.services.indexes.sales_totals import Dimension, Sold, to_money, to_time
-from store_manager.services.reports.sales import DayRange, sum_by_time, sum_sales
+from store_manager.services.indexes.sales_sums import Reading, Subject
+from store_manager.services.indexes.sales_totals import Dimension, Sold, Totals, to_money, to_time
+from store_manager.services.reports import sales
+from store_manager.services.reports.cost_of_sales import Costed, CostOfSales, Groups
+from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
     from datetime import time
     from decimal import Decimal
+
+    from store_manager.services.reports.sales import DayRange
 
 
 @dataclass(frozen=True)
@@ -28,26 +32,55 @@ class Share:
     margin: Decimal
 
 
-def sum_by_hour(days: DayRange, currency: str, until: time | None = None, *, paid: bool | None = None) -> list[Share]:
+@long_reports.resumable
+def sum_by_hour(days: DayRange, until: time | None = None, *, paid: bool | None = None) -> list[Share]:
     """Return what was sold in each hour that has sales, before the time `until` on each day.
 
     The hours are those of the local clock. An hour that a change of the clock repeats has both its parts.
     """
-    hours: sales_totals.Totals = {}
-    for number, sold in sum_by_time(days, paid=paid).items():
+    costs = CostOfSales()
+    totals, costed = _sum_by_time(days, costs, paid=paid)
+    hours = defaultdict[int, tuple[Sold, Costed]](lambda: (Sold(0, 0, 0), Costed()))
+    for number, sold in totals.items():
         clock = to_time(number).replace(tzinfo=UTC).astimezone(days.timezone).time()
         if until is None or clock < until:
-            sales_totals.add(hours, {clock.hour: sold})
-    return [_share_of(hour, sold, currency) for hour, sold in sorted(hours.items())]
+            sold_in_hour, costed_in_hour = hours[clock.hour]
+            sold_in_hour.add(sold)
+            costed_in_hour.add(costed[number])
+    return [_share_of(hour, *hours[hour], costs) for hour in sorted(hours)]
 
 
-def sum_by_clerk(days: DayRange, currency: str) -> list[Share]:
+@long_reports.resumable
+def sum_by_clerk(days: DayRange) -> list[Share]:
     """Return what each clerk sold, the highest revenue first. The sales without a clerk have no name."""
-    shares = [_share_of(sold.label, sold, currency) for sold in sum_sales(Dimension.CLERK, days).values()]
+    costs = CostOfSales()
+    totals, costed = _sum(days, Dimension.CLERK, costs)
+    shares = [_share_of(sold.label, sold, costed[key], costs) for key, sold in totals.items()]
     return sorted(shares, key=lambda share: (-share.revenue, share.name or ""))
 
 
-def _share_of(name: int | str | None, sold: Sold, currency: str) -> Share:
-    costed_revenue = to_money(sold.costed_revenue)
-    margin = costed_revenue - round_amount(to_money(sold.cost), currency)
-    return Share(name, sold.orders, sold.units, to_money(sold.revenue), costed_revenue, margin)
+def _sum_by_time(days: DayRange, costs: CostOfSales, *, paid: bool | None) -> tuple[Totals, Groups]:
+    """Sum all orders, or those that are fully `paid` now, or are not."""
+    if paid is None:
+        return _sum(days, Dimension.TIME, costs)
+    unpaid = sales.sum_unpaid(days)
+    costed_unpaid = costs.sum_lines(unpaid[Dimension.LINES], Dimension.TIME)
+    if not paid:
+        return unpaid[Dimension.TIME], costed_unpaid
+    totals, costed = _sum(days, Dimension.TIME, costs)
+    for number, part in costed_unpaid.items():
+        costed[number].add(part, sign=-1)
+    return sales.take_off(totals, unpaid[Dimension.TIME]), costed
+
+
+def _sum(days: DayRange, by: Dimension, costs: CostOfSales) -> tuple[Totals, Groups]:
+    reading = Reading(*days.bounds)  # so that both have the same orders of the last minutes
+    with long_reports.step(0, 0.3):
+        totals = sales.drop_empty(reading.find(Subject(days.location, by), days.timezone))
+    with long_reports.step(0.3, 1):
+        return totals, costs.sum_days(days, by, reading)
+
+
+def _share_of(name: int | str | None, sold: Sold, costed: Costed, costs: CostOfSales) -> Share:
+    costed_revenue = to_money(costed.costed_revenue)
+    return Share(name, sold.orders, sold.units, to_money(sold.revenue), costed_revenue, costs.find_margin(costed))

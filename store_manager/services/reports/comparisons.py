@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.models.locations import ALL
-from store_manager.money import ZERO, round_amount
+from store_manager.money import ZERO
 from store_manager.services.indexes import sales_sums, sales_totals
 from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.sales_totals import Dimension, to_money
 from store_manager.services.money import journal, summaries
+from store_manager.services.reports import cost_of_sales
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import locations, shop
 
@@ -45,25 +46,28 @@ def find_latest_day(store_timezone: tzinfo) -> date:
     return max(clocks.day_of(clocks.now(), zone) for zone in zones)
 
 
-def compare(days: DayRange, store_timezone: tzinfo, currency: str) -> list[LocationFigures]:
+def compare(days: DayRange, store_timezone: tzinfo, _currency: str) -> list[LocationFigures]:
     """Return the figures of each location that the caller may see, then their total. Raises `ReportNotReady`."""
     allowed = tuple((one.location, one.name) for one in shop.read().all_locations if locations.is_allowed(one.location))
-    return _compare(allowed, days, store_timezone, currency)
+    return _compare(allowed, days, store_timezone)
 
 
 @long_reports.resumable
 def _compare(
-    names: tuple[tuple[str, str | None], ...], days: DayRange, store_timezone: tzinfo, currency: str
+    names: tuple[tuple[str, str | None], ...], days: DayRange, store_timezone: tzinfo
 ) -> list[LocationFigures]:
     # The locations of one time zone share the orders of the last minutes, and the journal's sums.
     reading_of, find_booked = cache(sales_sums.Reading), cache(journal.total)
+    costs = cost_of_sales.CostOfSales()
     found = []
     for number, (code, name) in enumerate(names):
         timezone = locations.timezone_of(code, store_timezone)
-        bounds = replace(days, timezone=timezone).bounds
+        own_days = replace(days, timezone=timezone, location=code)
+        reading = reading_of(*own_days.bounds)
         with long_reports.step(number / len(names), (number + 1) / len(names)):
-            sold = sales_totals.total(reading_of(*bounds).find(Subject(code, Dimension.TIME), timezone).values())
-        booked = summaries.Summary(find_booked(*bounds).at(code))
+            sold = sales_totals.total(reading.find(Subject(code, Dimension.TIME), timezone).values())
+            costed = cost_of_sales.total(costs.sum_days(own_days, Dimension.CLERK, reading).values())
+        booked = summaries.Summary(find_booked(*own_days.bounds).at(code))
         found.append(
             LocationFigures(
                 code,
@@ -71,7 +75,7 @@ def _compare(
                 orders=sold.orders,
                 quantity=sold.units,
                 revenue=to_money(sold.revenue),
-                margin=to_money(sold.costed_revenue) - round_amount(to_money(sold.cost), currency),
+                margin=costs.find_margin(costed),
                 takings=sum((method.total for method in booked.methods), ZERO),
                 taxes=sum((tax.total for tax in booked.taxes), ZERO),
             )

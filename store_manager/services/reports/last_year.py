@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from store_manager.errors import field_error
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.reports import margins
+from store_manager.services.reports.cost_of_sales import CostOfSales
 from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
@@ -48,12 +49,13 @@ def days_before(days: DayRange) -> DayRange:
 
 
 @long_reports.resumable
-def compare(days: DayRange, by: str, currency: str) -> list[TwoYears]:
+def compare(days: DayRange, by: str) -> list[TwoYears]:
     """Return both years by one of `margins.GROUPS`: periods in their order, others with the highest revenue first."""
+    costs = CostOfSales()
     with long_reports.step(0, 0.5):
-        earlier = margins.group_margins(days_before(days), by, currency)
+        earlier = margins.group_margins(days_before(days), by, costs)
     with long_reports.step(0.5, 1):
-        later = margins.group_margins(days, by, currency)
+        later = margins.group_margins(days, by, costs)
     groups = {
         key: TwoYears(one.name, one.sku, one.revenue, one.margin, assumed_revenue=one.assumed_revenue)
         for key, one in later.items()

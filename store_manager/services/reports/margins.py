@@ -13,19 +13,21 @@ from uuid import UUID
 from store_manager import clocks
 from store_manager.dao import chunks
 from store_manager.dao import products as product_rows
-from store_manager.money import ZERO, round_amount, round_to_step
+from store_manager.money import ZERO, round_to_step
 from store_manager.services.catalogue import suppliers
 from store_manager.services.indexes import sales_totals
 from store_manager.services.indexes.periods import DAY
-from store_manager.services.indexes.sales_totals import Dimension, Sold, Totals, to_money, to_time
+from store_manager.services.indexes.sales_totals import Dimension, to_money, to_time
 from store_manager.services.purchasing import transit
-from store_manager.services.reports.sales import DayRange, sum_with_write_offs
+from store_manager.services.reports.cost_of_sales import Costed, CostOfSales, Groups
 from store_manager.services.requests import long_reports
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import date
+
+    from store_manager.services.reports.sales import DayRange
 
 PERIODS = ("day", "month")
 GROUPS = ("product", "category", "supplier", *PERIODS)
@@ -64,10 +66,10 @@ class Margin:
 
 
 @long_reports.resumable
-def sum_margins(days: DayRange, by: str, currency: str) -> list[Margin]:
+def sum_margins(days: DayRange, by: str) -> list[Margin]:
     """Return the margins by one of `GROUPS`: periods in their order, others with the highest margin first."""
     with long_reports.step(0, 0.8 if by == "supplier" else 1):
-        groups = group_margins(days, by, currency)
+        groups = group_margins(days, by, CostOfSales())
     if by == "supplier":
         bought = transit.sum_purchases(days.location, *days.bounds)
         for supplier in map(suppliers.get, bought):
@@ -77,39 +79,41 @@ def sum_margins(days: DayRange, by: str, currency: str) -> list[Margin]:
     return sorted(groups.values(), key=lambda one: (0 if by in PERIODS else -one.margin, one.name or ""))
 
 
-def group_margins(days: DayRange, by: str, currency: str) -> dict[str, Margin]:
+def group_margins(days: DayRange, by: str, costs: CostOfSales) -> dict[str, Margin]:
     """Return the margins by one of `GROUPS`, under keys that stay the same when a group is renamed."""
     groups = dict[str, Margin]()
-    for key, own, sold in (_by_period if by in PERIODS else _by_product if by == "product" else _by_origin)(days, by):
+    sums: Groups = defaultdict(Costed)
+    list_sales = _by_period if by in PERIODS else _by_product if by == "product" else _by_origin
+    for key, own, sold in list_sales(days, by, costs):
         long_reports.advance()
-        group = groups.setdefault(key, Margin(own.name, own.sku))
-        group.assumed_revenue += own.assumed_revenue
-        group.revenue += to_money(sold.revenue)
-        group.costed_revenue += to_money(sold.costed_revenue)
-        group.cost += to_money(sold.cost)
-        group.written_off += to_money(sold.written_off)
-    for group in groups.values():
-        group.cost, group.written_off = round_amount(group.cost, currency), round_amount(group.written_off, currency)
+        if groups.setdefault(key, own) is not own:
+            groups[key].assumed_revenue += own.assumed_revenue
+        sums[key].add(sold)
+    for key, group in groups.items():
+        group.revenue = to_money(sums[key].revenue)
+        group.costed_revenue = to_money(sums[key].costed_revenue)
+        group.cost = costs.round(sums[key].cost)
+        group.written_off = costs.round(sums[key].written_off)
     return groups
 
 
-def _by_period(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
-    for number, sold in sum_with_write_offs(Dimension.TIME, days).items():
+def _by_period(days: DayRange, by: str, costs: CostOfSales) -> Iterator[tuple[str, Margin, Costed]]:
+    for number, sold in costs.sum_days(days, Dimension.TIME).items():
         name = clocks.day_of(to_time(number), days.timezone).strftime("%Y-%m-%d" if by == "day" else "%Y-%m")
         yield name, Margin(name), sold
 
 
-def _by_product(days: DayRange, _by: str) -> Iterator[tuple[str, Margin, Sold]]:
-    for key, sold in sum_with_write_offs(Dimension.PRODUCT, days).items():
+def _by_product(days: DayRange, _by: str, costs: CostOfSales) -> Iterator[tuple[str, Margin, Costed]]:
+    for key, sold in costs.sum_days(days, Dimension.PRODUCT).items():
         sku, name, *_ = sold.label
         yield key, Margin(name, sku), sold
 
 
-def _by_origin(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
+def _by_origin(days: DayRange, by: str, costs: CostOfSales) -> Iterator[tuple[str, Margin, Costed]]:
     """Group by category or supplier. Sales that no delivery explains are grouped by the product as it is today."""
     with long_reports.step(0, 0.5):
         delivered, totals = (
-            _split_by_delivery(days) if by == "supplier" else ({}, sum_with_write_offs(Dimension.PRODUCT, days))
+            _split_by_delivery(days, costs) if by == "supplier" else ({}, costs.sum_days(days, Dimension.PRODUCT))
         )
     for supplier_id, sold in delivered.items():
         yield supplier_id.hex, Margin(suppliers.get(supplier_id).name), sold
@@ -127,7 +131,7 @@ def _by_origin(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
             yield normalized, Margin(text, assumed_revenue=assumed), sold
 
 
-def _split_by_delivery(days: DayRange) -> tuple[Totals, Totals]:
+def _split_by_delivery(days: DayRange, costs: CostOfSales) -> tuple[Groups, Groups]:
     """Return the sales by the supplier of each product's latest delivery, and by product those before any delivery.
 
     The period is cut at each day on which a product first came from another supplier than before.
@@ -139,11 +143,12 @@ def _split_by_delivery(days: DayRange) -> tuple[Totals, Totals]:
             if (day := clocks.day_of(next(run)[0], days.timezone)) <= days.end:
                 changes[max(day, days.start)][product_id.hex] = supplier_id
     firsts, latest = sorted(changes), dict[str, UUID]()
-    delivered: Totals = {}
-    others: Totals = {}
+    delivered: Groups = defaultdict(Costed)
+    others: Groups = defaultdict(Costed)
     for number, (first, last) in enumerate(zip(firsts, [*(one - DAY for one in firsts[1:]), days.end], strict=True)):
         latest |= changes[first]
         with long_reports.step(number / len(firsts), (number + 1) / len(firsts)):
-            for key, sold in sum_with_write_offs(Dimension.PRODUCT, replace(days, start=first, end=last)).items():
-                sales_totals.add(delivered if key in latest else others, {latest.get(key, key): sold})
+            for key, sold in costs.sum_days(replace(days, start=first, end=last), Dimension.PRODUCT).items():
+                group = delivered[latest[key]] if key in latest else others[key]
+                group.add(sold)
     return delivered, others

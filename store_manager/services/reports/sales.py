@@ -132,18 +132,21 @@ def sum_by_time(days: DayRange, *, paid: bool | None = None) -> Totals:
     """Return what was sold in each quarter-hour: by all orders, or by those that are fully `paid` now, or are not."""
     if paid is None:
         return sum_sales(Dimension.TIME, days)
-    unpaid = _sum_unpaid(days)
-    if not paid:
-        return unpaid
-    totals = {number: sold.copy() for number, sold in sum_sales(Dimension.TIME, days).items()}
-    sales_totals.add(totals, {number: sold.reversed() for number, sold in unpaid.items() if number in totals})
-    return _drop_empty(totals)
+    unpaid = sum_unpaid(days)[Dimension.TIME]
+    return take_off(sum_sales(Dimension.TIME, days), unpaid) if paid else unpaid
 
 
-def _sum_unpaid(days: DayRange) -> Totals:
-    """No stored sum knows whether its orders are paid, so this reads the open orders themselves."""
+def take_off(whole: Totals, part: Totals) -> Totals:
+    """Return what was sold besides a part."""
+    totals = {key: sold.copy() for key, sold in whole.items()}
+    sales_totals.add(totals, {key: sold.reversed() for key, sold in part.items() if key in totals})
+    return drop_empty(totals)
+
+
+def sum_unpaid(days: DayRange) -> dict[Dimension, Totals]:
+    """Return the sales by `TIME` and the `LINES` of the orders that are not fully paid. No stored sum knows these."""
     after, last = map(listing_rows.time_of, days.bounds)
-    totals: Totals = {}
+    totals: dict[Dimension, Totals] = {Dimension.TIME: {}, Dimension.LINES: {}}
     before: str | None = last
     while before:
         entries, before = listing_rows.walk(
@@ -152,19 +155,20 @@ def _sum_unpaid(days: DayRange) -> Totals:
         placed_at = {key: datetime.fromisoformat(position[: sum_rows.TIME_LENGTH]) for position, key in entries}
         for order in sum_rows.find_orders(placed_at):
             if order.head.status == OrderStatus.CONFIRMED and days.location in (ALL, order.location):
-                sales_totals.add(
-                    totals, sales_totals.total_order(order, placed_at[order.head.order_id])[Dimension.TIME]
-                )
+                of_order = sales_totals.total_order(order, placed_at[order.head.order_id])
+                for dimension, so_far in totals.items():
+                    sales_totals.add(so_far, of_order[dimension])
     return totals
 
 
-def _drop_empty(totals: Totals) -> Totals:
+def drop_empty(totals: Totals) -> Totals:
+    """Return the entries that have orders, units or revenue."""
     return {key: sold for key, sold in totals.items() if sold.orders or sold.units or sold.revenue}
 
 
 def sum_sales(dimension: Dimension, days: DayRange) -> Totals:
     """Return what was sold on these days, without the entries that have nothing but a write-off."""
-    return _drop_empty(sum_with_write_offs(dimension, days))
+    return drop_empty(sum_with_write_offs(dimension, days))
 
 
 @long_reports.resumable

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, date, datetime
+from hashlib import sha256
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
@@ -16,6 +17,7 @@ from store_manager.models.orders import SALE_STATUSES
 from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money
+from store_manager.services.reports.cost_of_sales import CostOfSales
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
 from store_manager.services.shop import locations
 from store_manager.services.system import restores
@@ -26,6 +28,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
 
     from store_manager.models.orders import Order
+    from store_manager.services.indexes.sales_totals import Totals
 
 
 class SalesLine(NamedTuple):
@@ -61,6 +64,7 @@ class Month:
 
     first: date
     timezones: Mapping[str, tzinfo]
+    costs: CostOfSales = field(default_factory=CostOfSales)
     is_final: bool = False
     """Whether the lines that were read stay right for as long as `read_version` returns what it did before."""
 
@@ -71,7 +75,7 @@ class Month:
         return DayRange(self.first, last, self.timezones[MAIN])
 
     def read_version(self) -> str:
-        """Return a text that changes when the month's lines do. Call it before `read_lines`.
+        """Return a text that changes when the month's lines or their costs do. Call it before `read_lines`.
 
         It relies on the rules of `services.indexes.sales_sums`. The totals reveal a restored snapshot of the nodes,
         which the store does not record.
@@ -81,9 +85,10 @@ class Month:
         self.is_final = now > max(end + CLOSED_AFTER + MAX_CLOCK_SKEW, changed_at)
         sold = sales_totals.total(sum_with_write_offs(Dimension.TIME, self.days).values())
         zones = sorted((code, str(zone)) for code, zone in self.timezones.items() if zone != self.timezones[MAIN])
-        return (
-            f"{changed_at} {restores.find_time()} {self.timezones[MAIN]} {zones} {sold}{clock_reset_rows.find_mark()}"
-        )
+        costed = sorted(self.costs.sum_days(self.days, Dimension.PRODUCT).items())
+        digest = sha256(repr(costed).encode()).hexdigest()
+        marks = f"{changed_at} {restores.find_time()} {clock_reset_rows.find_mark()}"
+        return f"{marks} {self.timezones[MAIN]} {zones} {sold} {digest}"
 
     def read_lines(self) -> Iterator[SalesLine]:
         """Yield the lines in the order of their time. An order that is not settled makes the month not final."""
@@ -100,9 +105,10 @@ class Month:
     def _list_lines(self, order: Order, placed_at: datetime) -> Iterator[SalesLine]:
         head, sums = order.head, sales_totals.total_order(order, placed_at)
         timezone = self.timezones.get(order.location, self.timezones[MAIN])
-        for key, sold in sums[Dimension.PRODUCT].items():
-            [by_clerk] = sums[Dimension.CLERK].values()
-            sku, name, *unit = sold.label
+        products: Totals = sums[Dimension.PRODUCT]
+        _, clerk = sales_totals.name_clerk(order)
+        for key, costed in self.costs.sum_lines(sums[Dimension.LINES], Dimension.PRODUCT).items():
+            sku, name, *unit = costed.label
             yield SalesLine(
                 order_id=head.order_id,
                 order_number=order.number,
@@ -110,19 +116,19 @@ class Month:
                 local_time=placed_at.replace(tzinfo=UTC).astimezone(timezone).replace(tzinfo=None),
                 utc_time=placed_at,
                 location=order.location,
-                clerk=by_clerk.label,
+                clerk=clerk,
                 customer_id=head.user_id,
                 product_id=UUID(key),
                 sku=sku,
                 name=name,
-                quantity=sold.units,
+                quantity=sums[Dimension.LINES][key].units,
                 unit=unit[0] if unit else None,
-                is_sale=bool(sold.orders),
+                is_sale=key in products and bool(products[key].orders),
                 currency=head.currency,
-                revenue=to_money(sold.revenue),
-                costed_revenue=to_money(sold.costed_revenue),
-                cost=None if sold.cost is None else to_money(sold.cost),
-                written_off=to_money(sold.written_off),
+                revenue=to_money(costed.revenue),
+                costed_revenue=to_money(costed.costed_revenue),
+                cost=self.costs.round_finely(costed.cost) if costed.costed_lines else None,
+                written_off=self.costs.round_finely(costed.written_off),
             )
 
 
@@ -133,7 +139,8 @@ def list_months(store_timezone: tzinfo) -> list[Month]:
     for day in sum_rows.find_days(date.min, date.max):
         start, end = clocks.bounds_of_day(day, UTC)
         firsts |= {clocks.day_of(at, timezones[MAIN]).replace(day=1) for at in (start, end - periods.QUARTER_HOUR)}
-    return [Month(first, timezones) for first in sorted(firsts)]
+    costs = CostOfSales()
+    return [Month(first, timezones, costs) for first in sorted(firsts)]
 
 
 def _find_last_change(period: periods.Period) -> datetime:

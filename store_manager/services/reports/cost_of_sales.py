@@ -1,0 +1,144 @@
+"""What sold goods have cost, for every report outside the stock's books: `CostOfSales.add`.
+
+| A line | Its cost |
+|---|---|
+| tracked, and its product has a cost | its units times the product's cost on the day of the order |
+| untracked, imported, or its product has no cost | the line's own; without one it is unknown, and never zero |
+
+Days are those of the main location. Returned units that were not restocked are written off at the same cost.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass
+from functools import cache
+from typing import TYPE_CHECKING, Any, TypeAlias
+from uuid import UUID
+
+from store_manager.money import decimal_places
+from store_manager.services.indexes import sold_lines
+from store_manager.services.indexes.sales_sums import Reading, Subject
+from store_manager.services.indexes.sales_totals import MONEY_PLACES, Dimension, to_money, to_time
+from store_manager.services.requests import long_reports
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.bases import Basis
+from store_manager.services.valuation.rules import FINE, to_cents
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from decimal import Decimal
+
+    from store_manager.services.indexes.sales_totals import Totals
+    from store_manager.services.reports.sales import DayRange
+    from store_manager.services.valuation.rules import Costs
+
+PRODUCTS_AT_ONCE = 200
+
+
+@dataclass(slots=True)
+class Costed:
+    """Some sales with their cost. Revenues are in 1/10,000, and costs in `FINE` parts of the minor unit."""
+
+    revenue: int = 0
+    costed_revenue: int = 0
+    """The part of the revenue whose cost is known."""
+    cost: int = 0
+    written_off: int = 0
+    """The cost of returned units that did not go back into the stock."""
+    costed_lines: int = 0
+    label: Any = None
+    """The latest SKU, name and any unit of a product."""
+
+    def add(self, other: Costed, sign: int = 1) -> None:
+        """Add other sales, or take them off with a `sign` of -1."""
+        self.revenue += sign * other.revenue
+        self.costed_revenue += sign * other.costed_revenue
+        self.cost += sign * other.cost
+        self.written_off += sign * other.written_off
+        self.costed_lines += sign * other.costed_lines
+
+
+Groups: TypeAlias = defaultdict[Any, Costed]
+"""Sales by the keys of the dimension `PRODUCT`, `TIME` or `CLERK`."""
+
+
+class CostOfSales:
+    """Gives sold lines their costs. It reads each product's costs once, so use it for one report only."""
+
+    def __init__(self) -> None:
+        self._basis = basis = Basis.of()
+        self._costs: dict[str, Costs] = {}
+        self._day_of = cache(lambda quarter_hour: basis.day_of(to_time(quarter_hour)))
+        self._fine_per_amount: int = FINE * 10 ** decimal_places(basis.currency) // 10**MONEY_PLACES
+
+    def sum_days(self, days: DayRange, by: Dimension, reading: Reading | None = None) -> Groups:
+        """Return the sales of some days, of which the caller may have a `reading`. Raises `ReportNotReady`."""
+        groups: Groups = defaultdict(Costed)
+        reading = reading or Reading(*days.bounds)
+        for lines in reading.walk(Subject(days.location, Dimension.LINES), days.timezone):
+            self.add(groups, lines, by)
+        return groups
+
+    def sum_lines(self, lines: Totals, by: Dimension) -> Groups:
+        """Return the sales of these totals of the dimension `LINES`. Raises `ReportNotReady`."""
+        groups: Groups = defaultdict(Costed)
+        self.add(groups, lines, by)
+        return groups
+
+    def add(self, groups: Groups, lines: Totals, by: Dimension) -> None:
+        """Add each line with its cost to its group. Raises `ReportNotReady`."""
+        self.read_costs(lines)
+        is_by_product = by is Dimension.PRODUCT
+        is_by_time = by is Dimension.TIME
+        for number, (product, sold) in enumerate(lines.items()):
+            costs = self._costs.get(product)
+            for quarter_hour, clerk, units, revenue, written_off, is_tracked, own_cost, own_off in sold_lines.read(
+                sold.lines
+            ):
+                cost = costs.on(self._day_of(quarter_hour)) if costs and is_tracked else None
+                is_known = cost is not None or own_cost is not None
+                if not (is_known or units or revenue):  # all came back, and what was written off is unknown
+                    continue
+                group = groups[product if is_by_product else quarter_hour if is_by_time else clerk]
+                group.revenue += int(revenue)
+                if cost is not None:
+                    group.cost += units * cost
+                    group.written_off += written_off * cost
+                elif own_cost is not None:
+                    group.cost += int(own_cost) * self._fine_per_amount
+                    group.written_off += int(own_off) * self._fine_per_amount
+                if is_known:
+                    group.costed_revenue += int(revenue)
+                    group.costed_lines += 1
+            if is_by_product and product in groups:
+                groups[product].label = sold.label
+            if number % PRODUCTS_AT_ONCE == 0:
+                long_reports.advance()
+
+    def read_costs(self, lines: Totals) -> None:
+        """Read the costs that these lines need, unless they were read before. Raises `ReportNotReady`."""
+        unread = [key for key, sold in lines.items() if key not in self._costs and sold_lines.has_tracked(sold.lines)]
+        if unread:
+            found = valuations.find_costs(list(map(UUID, unread)), self._basis)
+            self._costs |= {key.hex: costs for key, costs in found.items()}
+
+    def round(self, fine: int) -> Decimal:
+        """Return a total of costs in the currency."""
+        return self._basis.to_money(to_cents(fine))
+
+    def round_finely(self, fine: int) -> Decimal:
+        """Return a cost with four decimal places."""
+        return to_money(to_cents(fine * FINE // self._fine_per_amount))
+
+    def find_margin(self, sales: Costed) -> Decimal:
+        """Return what is left of the costed revenue."""
+        return to_money(sales.costed_revenue) - self.round(sales.cost)
+
+
+def total(parts: Iterable[Costed]) -> Costed:
+    """Return the sum of these sales."""
+    whole = Costed()
+    for sales in parts:
+        whole.add(sales)
+    return whole
