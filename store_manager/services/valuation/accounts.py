@@ -49,13 +49,16 @@ class Accounts:
         self.first = first
         self.last = last
         self.basis = Basis.of(shop.read())
+        self._read_closings()
+
+    def _read_closings(self) -> None:
         closings = closing_rows.list_valid()
         self.closing = closings[-1] if closings else None
-        self.has_open_days = self.closing is None or last > self.closing.last_day
+        self.has_open_days = self.closing is None or self.last > self.closing.last_day
         self.closed_months: list[tuple[UUID, date]] = []
         for closing in closings:
-            month = max(closing.first_month, first.replace(day=1))
-            while month <= min(closing.month, last):
+            month = max(closing.first_month, self.first.replace(day=1))
+            while month <= min(closing.month, self.last):
                 self.closed_months.append((closing.closing_id, month))
                 month = next_month(month)
 
@@ -67,6 +70,9 @@ class Accounts:
         if self.has_open_days:
             until = clocks.bounds_of_day(self.last, self.basis.timezone)[1]
             rows = valuations.find_books(product_ids, locations, until, self.basis, self.closing)
+            if any(row.closing_id != (self.closing and self.closing.closing_id) for row in rows.values()):
+                self._read_closings()  # somebody has just closed or reopened a month
+                return self.read(product_ids, locations)
             packed += [(product_id, row.books) for product_id, row in rows.items()]
         parts: dict[UUID, dict[str, list[Books]]] = {product_id: defaultdict(list) for product_id in product_ids}
         wanted = set(locations)

@@ -24,13 +24,13 @@ from store_manager.dao import stock_heads as stock_head_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ResourceState
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
 from store_manager.models.valuations import PRODUCT_SOURCE, Valuation
 from store_manager.services.indexes.sales_sums import SAFE_LEVELS
-from store_manager.services.requests import long_reports
+from store_manager.services.requests import long_reports, outcomes
 from store_manager.services.system import leases, upgrades
 from store_manager.services.valuation import packing, rules
 from store_manager.services.valuation.bases import Basis
@@ -77,15 +77,12 @@ def find_books(
 ) -> dict[UUID, Valuation]:
     """Return valuations whose books follow a closing, and are right at these locations until a moment (naive UTC).
 
-    Raises `ReportNotReady`.
+    Those that it has to make follow the newest closing. Raises `ReportNotReady`.
     """
     closing_id = closing.closing_id if closing else None
     rows = {k: row for k, row in _find_unchanged(product_ids, basis, "books").items() if row.closing_id == closing_id}
     _drop_moved(rows, [key for key, row in rows.items() if row.read_at - IN_FLIGHT < until], locations)
-    rows |= _refresh_in_time(tuple(key for key in product_ids if key not in rows), basis)
-    if any(row.closing_id != closing_id for row in rows.values()):
-        raise ReportNotReady("A month was closed or reopened meanwhile. Send the same request again.")
-    return rows
+    return rows | _refresh_in_time(tuple(key for key in product_ids if key not in rows), basis)
 
 
 def _find_unchanged(product_ids: Collection[UUID], basis: Basis, column: str | None) -> dict[UUID, Valuation]:
@@ -151,7 +148,7 @@ def _value_and_keep(sources: Sources, valued: list[Valued], product_id: UUID) ->
     one = sources.value(product_id, sources.find_ledger(product_id))
     valued.append(one)
     if context.current().read_level in SAFE_LEVELS:
-        with suppress(DatabaseUnavailable, OutcomeUnknown):  # the next caller makes it again
+        with suppress(DatabaseUnavailable, OutcomeUnknown), outcomes.preparing():  # the next caller makes it again
             valuation_rows.store(one.row)
 
 
