@@ -87,6 +87,15 @@ def find_many(positions: Iterable[str]) -> dict[str, str]:
     }
 
 
+def find(position: str) -> JournalDocument | None:
+    """Return a document, or None.
+
+    Consistency: the read level. Idempotent. Partition: (day, shard).
+    """
+    day, shard = partition_of(position)
+    return _FIND_MANY.one(day=day, shard=shard, positions=[position])
+
+
 def walk(day: date, after: str, before: str, rows_per_shard: int) -> Iterator[JournalDocument]:
     """Yield the documents of a UTC day between two positions, in order.
 

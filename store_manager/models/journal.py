@@ -138,7 +138,7 @@ class JournalDocument(StoreModel):
     """Time, kind of source, its id and the part of it, such as `2026-11-22T12:00:00.000Z/order/<id>/<entry>`."""
     figures = columns.Text()
     received_at = columns.DateTime()
-    """When an offline sale reached the store. Servers before 1.3.0 left it out."""
+    """When an offline sale, or a late booking of a closed month, arrived. Servers before 1.3.0 left it out."""
 
 
 class JournalSum(StoreModel):

@@ -79,7 +79,6 @@ CLOSINGS = Representation(
             attribute="schedule.closes_on", description="The day on which that month closes by itself", **OPTIONAL
         ),
     },
-    rows=("closings",),
 )
 NEW_CLOSING = Input(
     "NewMonthClosing",

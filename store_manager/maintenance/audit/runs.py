@@ -25,6 +25,7 @@ from store_manager.maintenance.audit.claims import PRODUCTS, USERS, ClaimCheck, 
 from store_manager.maintenance.audit.findings import Check, Finding, GracePeriod, Severity
 from store_manager.maintenance.audit.gift_cards import CardCheck
 from store_manager.maintenance.audit.invoices import InvoiceCheck
+from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
 from store_manager.maintenance.audit.orders import OrderCheck
 from store_manager.maintenance.audit.purchasing import ConsignmentCheck
 from store_manager.maintenance.audit.reservations import ReservationCheck
@@ -79,6 +80,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         ShiftCheck(grace, bookings.checksums),
         JournalCheck(grace, bookings.checksums),
         JournalSumCheck(grace),
+        ClosedMoneyCheck(grace),
         InvoiceCheck(grace),
         AddressCheck(grace),
     ]

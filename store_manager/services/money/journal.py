@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.dao import journal as journal_rows
+from store_manager.dao import month_closings as closing_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.journal import Figure, Figures
@@ -49,9 +50,23 @@ ROWS_PER_SHARD = 250
 
 def add(position: Position, figures: Figures) -> None:
     """Write a booking. It is safe to write the same one again."""
-    journal_rows.add(str(position), figures.encode(), figures.received_at)
-    if clocks.now() > periods.containing(position.at)[-1].end + CLOSED_AFTER:
+    received_at = _find_arrival(position, figures) if _is_past(position.at) else figures.received_at
+    journal_rows.add(str(position), figures.encode(), received_at)
+    if _is_past(position.at):
         note_change(position.at)
+
+
+def _is_past(at: datetime) -> bool:
+    return clocks.now() > periods.containing(at)[-1].end + CLOSED_AFTER
+
+
+def _find_arrival(position: Position, figures: Figures) -> datetime | None:
+    """Return when a booking has reached the journal. In a closed month, that tells whether the closing has it."""
+    closing = next(reversed(closing_rows.list_valid()), None)
+    if closing is None or position.at.date() > closing.first_open_day:  # that UTC day begins in the month elsewhere
+        return figures.received_at
+    stored = journal_rows.find(str(position))
+    return stored.received_at if stored else max(clocks.now(), closing.made_at + clocks.TICK)
 
 
 def note_change(at: datetime) -> None:

@@ -10,6 +10,7 @@ from store_manager import clocks
 from store_manager.dao import access_keys as access_key_rows
 from store_manager.dao import changes as change_rows
 from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import planned_changes as planned_change_rows
 from store_manager.dao import quotes as quote_rows
@@ -112,6 +113,13 @@ def _is_in_settings(plan: PlannedChange) -> bool:
     return row is not None and row.change_id == plan.plan_id
 
 
+def _is_in_location(plan: PlannedChange) -> bool:
+    """Tell whether the settings have the change. One without their version is the reopening of a month."""
+    if plan.shop_version is not None:
+        return _is_in_settings(plan)
+    return any(row.made_at == plan.change.at for row in closing_rows.list_all(serial=True))
+
+
 def _is_in_row(resource: UniqueResource[Any], plan: PlannedChange) -> bool:
     """Tell whether it is the row's last change, or a later change has listed it, without its details."""
     row = resource.rows.find(plan.key, serial=True)
@@ -120,7 +128,7 @@ def _is_in_row(resource: UniqueResource[Any], plan: PlannedChange) -> bool:
 
 _PROOFS: dict[str, Callable[[PlannedChange], bool]] = {
     ACCESS_KEY: _is_in_key,
-    LOCATION: _is_in_settings,
+    LOCATION: _is_in_location,
     ORDER: _is_in_order,
     PRODUCT: partial(_is_in_row, PRODUCTS),
     PROMOTION: _is_in_settings,

@@ -49,7 +49,8 @@ CORRECTION = "money_correction"
 """The kind of document that was booked for a closed month, and shows on the first open day."""
 _OF_CARD_KEYS = ("opening", "void", "write_off", "payment", "correction")
 """The kinds of documents that the key of a card's operation begins with. A payout's key is its id."""
-DOCUMENTS = ("day", "stock", "stock_correction", CORRECTION, "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
+_OF_STOCK = ("stock", "stock_correction", "stock_method")
+DOCUMENTS = ("day", *_OF_STOCK, CORRECTION, "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
 """What a document's name can begin with. Each has a title in the texts."""
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"

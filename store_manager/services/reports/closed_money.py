@@ -7,15 +7,17 @@ Each location is frozen in the days of its own time zone, and the whole chain in
 
 from __future__ import annotations
 
-from datetime import date, timedelta
+from dataclasses import replace
+from datetime import date
 from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import month_closings as closing_rows
-from store_manager.models.journal import Figures
+from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.month_closings import ClosedMoney
+from store_manager.services.indexes import periods
 from store_manager.services.money import journal
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import locations, regions
@@ -27,6 +29,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.month_closings import MonthClosing
+    from store_manager.services.money.bookings import Position
     from store_manager.services.reports.sales import DayRange
 
 
@@ -129,6 +132,13 @@ class MoneyBooks:
         start = clocks.bounds_of_day(max(days.start, self.first_open_day), days.timezone)[0]
         return whole.add_all(journal.total(start, days.bounds[1]).at(days.location))
 
+    def find_balances(self) -> Figures:
+        """Return the running totals at the end of the last day."""
+        days = self.days
+        if days.end >= self.first_open_day:
+            return journal.total(journal.FIRST_TIME, days.bounds[1]).at(days.location)
+        return MoneyBooks(replace(days, start=date.min), self.closings).total()
+
     def sum_by_day(self) -> dict[date, Figures]:
         """Return each day's own bookings, without corrections."""
         days = self.days
@@ -156,6 +166,34 @@ class MoneyBooks:
         day = clocks.day_of(at, self.days.timezone)
         closed_before = (one for one in self.closings if received_at and one.made_at < received_at)
         return max([day, *(closing.first_open_day for closing in closed_before)])
+
+    def is_correction(self, at: datetime, received_at: datetime | None) -> bool:
+        """Tell whether a booking arrived after its month was closed."""
+        return received_at is not None and self.find_day(at, received_at) > clocks.day_of(at, self.days.timezone)
+
+    def list_late_bookings(self) -> list[tuple[Position, Figures]]:
+        """Return the bookings that show on these days as corrections of earlier months, oldest first."""
+        return [booking for closing in self.list_corrected() for booking in sorted(self._find_late_bookings(closing))]
+
+    def _find_late_bookings(self, closing: MonthClosing) -> Iterator[tuple[Position, Figures]]:
+        """Search the days that have changed since a closing, then others until its corrections are explained.
+
+        A restore and a reset of the clock forget which days have changed.
+        """
+        end = clocks.bounds_of_day(closing.last_day, self.days.timezone)[1]
+        rows = journal.list_days(journal.FIRST_TIME, end)
+        changed = {row.start for row in rows if row.changed_at and row.changed_at > closing.made_at}
+        unexplained = self.find_corrections(closing)
+        unexplained.add(Figure.UNTAXED, -unexplained.of(Figure.UNTAXED))  # only sums have this figure
+        for start in sorted((row.start for row in rows), key=lambda start: (start in changed, start), reverse=True):
+            if start not in changed and not unexplained:
+                return
+            for position, figures in journal.walk(start, min(start + periods.DAY, end)):
+                long_reports.advance()
+                is_here = self.days.location in (ALL, figures.location)
+                if is_here and self.find_day(position.at, figures.received_at) == closing.first_open_day:
+                    unexplained = subtract(unexplained, figures)
+                    yield position, figures
 
     def _list_closed_rows(self) -> list[ClosedMoney]:
         days = self.days

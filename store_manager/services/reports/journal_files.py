@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from bisect import bisect_left
+from datetime import date
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
@@ -12,14 +13,14 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
-from store_manager.services.reports import accounting
+from store_manager.services.reports import accounting, month_closings
 from store_manager.services.reports.journal_layouts import DAY_FIRST, LAYOUTS, MONTH_FIRST, Layout, Row
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-    from datetime import date, datetime
+    from datetime import datetime
 
     from store_manager.services.reports.accounting import JournalLine
     from store_manager.services.reports.sales import DayRange
@@ -31,6 +32,9 @@ _MONTH_FIRST_CURRENCIES = ("CAD", "USD")
 _NO_TAX_RATES = {"AUD": "BAS Excluded", "GBP": "No VAT", "NZD": "No GST"}
 _USUAL_NO_TAX_RATE = "Tax Exempt"
 """What Xero calls the rate without tax. The journal has its own lines for taxes, so Xero must add none."""
+
+_OF_A_DAY = re.compile(rf"^(day|{accounting.CORRECTION})/[0-9].*")
+"""The documents of money whose names every location has."""
 
 _SIREN = re.compile(r"(?<![0-9])((?:[0-9]{3}[\s.]?){2}[0-9]{3})(?:[\s.]?[0-9]{5})?(?![0-9])")
 """A SIREN, alone or as the beginning of a SIRET."""
@@ -62,6 +66,7 @@ def export(
 ) -> JournalFile:
     """Return the journal of these days in a layout. Raises `ReportNotReady`, and `RequestInvalid` as `write` does."""
     settings = shop.read()
+    closed_until = month_closings.find_closed_until() or date.min
     page = (
         Page(accounting.journal_per_day(days, late_after), None)
         if per_day
@@ -71,12 +76,14 @@ def export(
         limit = f"{accounting.MAX_DOCUMENTS:,}"
         raise _invalid_error("per", f"must be day, or the period must have at most {limit} documents")
     lines = accounting.add_stock(page.items, days, late_after) if with_stock else page.items
-    file = write(lines, days, choices, settings, currency)
+    file = write(lines, days, choices, settings, currency, closed_until=closed_until)
     return file._replace(name=f"late-{file.name}") if late_after else file
 
 
-def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settings: Shop, currency: str) -> JournalFile:
-    """Return these lines of the journal in a layout.
+def write(
+    lines: Sequence[JournalLine], days: DayRange, choices: Choices, settings: Shop, currency: str, *, closed_until: date
+) -> JournalFile:
+    """Return these lines of the journal in a layout. The entries after `closed_until` say that they are provisional.
 
     Raises `RequestInvalid` if the settings lack something that the program needs, or the file is too large for it.
     """
@@ -85,14 +92,15 @@ def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settin
         if getattr(choices, name) and name not in layout.options:
             raise _invalid_error(name, f"does not apply to {layout.program}")
     if days.location not in (ALL, MAIN):  # programs take entries with one name for one entry
-        lines = [one._replace(document=re.sub("^day/.*", rf"\g<0>/{days.location}", one.document)) for one in lines]
-    rows = _list_rows(lines, choices, settings, currency)
+        lines = [one._replace(document=_OF_A_DAY.sub(rf"\g<0>/{days.location}", one.document)) for one in lines]
+    rows = _list_rows(lines, choices, settings, currency, closed_until)
     _check_numbers(layout, rows)
     name = layout.file_name.format(
         layout=choices.layout,
         start=days.start,
         end=days.end,
         closing=f"{days.end:%Y%m%d}",
+        provisional="-provisional" if days.end > closed_until else "",
         siren=_find_siren(settings) if "{siren}" in layout.file_name else "",
     )
     text = layout.write(rows)
@@ -101,7 +109,9 @@ def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settin
     return JournalFile(name, text)
 
 
-def _list_rows(lines: Sequence[JournalLine], choices: Choices, settings: Shop, currency: str) -> list[Row]:
+def _list_rows(
+    lines: Sequence[JournalLine], choices: Choices, settings: Shop, currency: str, closed_until: date
+) -> list[Row]:
     language = LAYOUTS[choices.layout].language or settings.language
     numbers = {account: " ".join(one.split()) for account, one in accounting.account_numbers_of(settings).items()}
     labels = {account: _label(account, settings, language) for account in {line.account for line in lines}}
@@ -112,6 +122,8 @@ def _list_rows(lines: Sequence[JournalLine], choices: Choices, settings: Shop, c
         title = _read_texts(language)[f"document_{kind}"].format(name=name)
         if line.booked_on:
             title += ", " + _read_texts(language)["booked_late"].format(day=line.booked_on)
+        if line.day > closed_until:
+            title += ", " + _read_texts(language)["provisional"]
         amount = line.debit - line.credit
         rounded = round_amount(amount, currency)
         rows.append(

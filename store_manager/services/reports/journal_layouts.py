@@ -62,7 +62,7 @@ class Row(NamedTuple):
     @property
     def is_stock(self) -> bool:
         """Whether its document books goods, and no money."""
-        return self.document.startswith("stock/")
+        return self.document.startswith(("stock/", "stock_correction/", "stock_method/"))
 
 
 @dataclass(frozen=True)
@@ -89,8 +89,8 @@ class Layout:
 
     program: str
     write: Callable[[Sequence[Row]], str]
-    file_name: str = "journal-{layout}-{start}-{end}.csv"
-    """It may also name `siren` and `closing`, the last day as 20261231."""
+    file_name: str = "journal-{layout}-{start}-{end}{provisional}.csv"
+    """It may also name `siren` and `closing`, the last day as 20261231. Closed days leave `provisional` empty."""
     numbers: str | None = None
     """The pattern of the account numbers that the program takes; None if it needs no numbers."""
     options: tuple[str, ...] = ()
@@ -219,5 +219,5 @@ LAYOUTS = {
         numbers=r"[0-9]{3}\w*",
         language="fr",
     ),
-    "hledger": Layout("hledger", _write_hledger, file_name="{start}-{end}.journal"),
+    "hledger": Layout("hledger", _write_hledger, file_name="{start}-{end}{provisional}.journal"),
 }

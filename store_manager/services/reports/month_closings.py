@@ -9,6 +9,7 @@ only rows that nobody reads.
 from __future__ import annotations
 
 from datetime import date, timedelta
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import NAMESPACE_OID, uuid4, uuid5
 
@@ -24,7 +25,7 @@ from store_manager.models.changes import CHANGED, LOCATION
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, next_month
 from store_manager.services.access import callers
-from store_manager.services.indexes import change_log
+from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.indexes.sales_sums import SAFE_LEVELS
 from store_manager.services.money import journal
 from store_manager.services.reports import closed_money
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.changes import Change
     from store_manager.models.journal import Figures
 
 MAX_ATTEMPTS = 3
@@ -88,7 +90,10 @@ def find_closed_until() -> date | None:
 
 
 def is_provisional(last_day: date) -> bool:
-    """Tell whether a report up to this day has open days, whose figures can still change."""
+    """Tell whether a report up to this day has open days, whose figures can still change.
+
+    Ask before the figures are read, so that a closing in between can't make those of open days pass for final.
+    """
     closed_until = find_closed_until()
     return closed_until is None or last_day > closed_until
 
@@ -106,9 +111,8 @@ def find_next_month(closed_until: date | None) -> date | None:
     else:
         now, timezone = clocks.now(), closed_money.list_timezones()[MAIN]
         began_at = metadata_rows.find_creation_time() or now
-        for position, _ in journal.walk(journal.FIRST_TIME, min(began_at, now)):
-            began_at = position.at
-            break
+        earlier = (position.at for position, _ in journal.walk(journal.FIRST_TIME, min(began_at, now)))
+        began_at = next(earlier, began_at)
         month = clocks.day_of(began_at, timezone).replace(day=1)
     return month if month < find_running_month() else None
 
@@ -185,31 +189,27 @@ def reopen(closing_id: UUID) -> None:
     for _ in range(MAX_ATTEMPTS):
         log = closing_rows.list_all(serial=True)
         closed, reopened = _get(log, closing_id)
-        reopened = reopened or _try_to_reopen(closed, log)
-        if reopened:
-            _list_reopening(reopened)
+        if reopened or _try_to_reopen(closed, log):
             return
     raise Contended("Other months were closed or reopened meanwhile.")
 
 
-def _try_to_reopen(closed: MonthClosing, log: list[MonthClosing]) -> MonthClosing | None:
+def _try_to_reopen(closed: MonthClosing, log: list[MonthClosing]) -> bool:
     newest = _list_valid(log)[0]
     if newest.closing_id != closed.closing_id:
         raise Conflict(f"Only the newest closing can be reopened. Reopen that of {newest.month:%Y-%m} first.")
     reopening = closed.replace(
         number=len(log) + 1, action=ClosingAction.REOPENED, made_at=clocks.now(), made_by=callers.caller_name()
     )
-    return reopening if closing_rows.insert(reopening) else None
+    return change_plans.make(_describe(reopening), partial(closing_rows.insert, reopening))
 
 
-def _list_reopening(reopening: MonthClosing) -> None:
-    """Add a reopening to the list of changes, as one of the main location, whose days the books have."""
+def _describe(reopening: MonthClosing) -> Change:
+    """Return the row for the list of changes. It names the main location, whose days the books have."""
     details = f"closed_until: {reopening.last_day} → {reopening.first_month - timedelta(days=1)}"
     key = uuid5(NAMESPACE_OID, f"location {MAIN}")
-    change_log.add(
-        change_log.describe(
-            LOCATION, key, reopening.made_at, CHANGED, made_by=reopening.made_by, label=MAIN, details=details
-        )
+    return change_log.describe(
+        LOCATION, key, reopening.made_at, CHANGED, made_by=reopening.made_by, label=MAIN, details=details
     )
 
 

@@ -6,8 +6,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.money import ZERO
-from store_manager.services.money import journal, summaries
+from store_manager.services.money import summaries
 from store_manager.services.reports import accounting, revenue_steps, roll_forward, sales
+from store_manager.services.reports.closed_money import MoneyBooks
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import shop
 from store_manager.services.shop.values import KEPT_EXCESS, SOLD_AHEAD
@@ -43,11 +44,12 @@ def read(days: DayRange) -> PeriodBooks:
     """Return the books of these days. Raises `ReportNotReady`."""
     with long_reports.step(0, 0.1):
         sold = sum((day.revenue for day in sales.sum_by_day(days)), ZERO)
-    figures = journal.total(*days.bounds).at(days.location)
+    books = MoneyBooks.read(days)
+    figures = books.total()
     debits = accounting.debits_of(figures)
-    balances = accounting.debits_of(journal.total(journal.FIRST_TIME, days.bounds[1]).at(days.location))
+    balances = accounting.debits_of(books.find_balances())
     with long_reports.step(0.1, 0.5):
-        steps = revenue_steps.sum_orders(days)
+        steps = revenue_steps.sum_orders(books)
     with long_reports.step(0.5, 1):
         stock, _ = roll_forward.sum_stocks(days, None, None)
     revenue, goods = revenue_steps.revenue_of(figures), stock.amounts

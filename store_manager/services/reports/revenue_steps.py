@@ -1,7 +1,7 @@
-"""The steps from the sales report's revenue to the journal's. Each is a sum over the orders, and none is a remainder.
+"""The steps from the sales report's revenue to the journal's. Each is a sum of its own, and none is a remainder.
 
 The sales report counts an order where and when it was placed, less all its returns. The journal counts it where and
-when it was fully paid, and each refund apart.
+when it was fully paid, and each refund apart. The sales report never closes, so the steps of a closed month follow it.
 """
 
 from __future__ import annotations
@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from store_manager.models.journal import Figures
     from store_manager.models.orders import Order
     from store_manager.models.stocks import Stock, StockPlace
+    from store_manager.services.reports.closed_money import MoneyBooks
     from store_manager.services.reports.sales import DayRange
 
 STEPS = (
@@ -44,6 +45,7 @@ STEPS = (
     "refunded_later",
     "refunds_of_earlier_sales",
     "other_locations",
+    "closed_months",
 )
 NOTES = ("not_handed_over", "late_revenue")
 
@@ -54,6 +56,7 @@ class _Period(NamedTuple):
     start: datetime
     end: datetime
     location: str
+    books: MoneyBooks
 
     def has_time(self, at: datetime) -> bool:
         return self.start <= at < self.end
@@ -70,11 +73,14 @@ def revenue_of(figures: Figures) -> Decimal:
     return figures.of(Figure.SALES) - figures.of(Figure.RETURNS)
 
 
-def sum_orders(days: DayRange) -> dict[str, Decimal]:
+def sum_orders(books: MoneyBooks) -> dict[str, Decimal]:
     """Return the `STEPS` and `NOTES`. It reads every order that was placed, paid, refunded or waiting on these days."""
+    days = books.days
     sums = dict.fromkeys((*STEPS, *NOTES), ZERO)
+    if books.closings:
+        sums["closed_months"] = revenue_of(books.total()) - revenue_of(journal.total(*days.bounds).at(days.location))
     order_ids = {*_list_order_ids(days), *_list_waiting_ids(days)}
-    period = _Period(*days.bounds, days.location)
+    period = _Period(*days.bounds, days.location, books)
     for done, some in enumerate(chunks.split(order_ids, sum_rows.MAX_KEYS)):
         long_reports.advance(done * sum_rows.MAX_KEYS / len(order_ids))
         for order in order_rows.find_many(some).values():
@@ -171,14 +177,16 @@ def _list_booking_amounts(order: Order, booking: bookings.Booking, period: _Peri
         other_time = "placed_earlier" if is_sale else "refunds_of_earlier_sales"
         step = other_time if period.has_location(order.location) else "other_locations"
         yield step, revenue
-    if is_in_journal and is_sale and _came_in_after(order, period):
+    if is_in_journal and is_sale and _came_in_after(order, booking, period):
         yield "late_revenue", revenue
 
 
-def _came_in_after(order: Order, period: _Period) -> bool:
-    """Tell whether the store received an order only after the period, as from a till that was offline."""
+def _came_in_after(order: Order, sale: bookings.Booking, period: _Period) -> bool:
+    """Tell whether a sale shows in the period, although the store received it later, as from an offline till."""
     received_at = order.terms.received_at
-    return received_at is not None and received_at >= period.end
+    if received_at is None or received_at < period.end:
+        return False
+    return period.books.find_day(sale.position.at, received_at) <= period.books.days.end
 
 
 def _sum_waiting(order: Order, before: datetime) -> Decimal:

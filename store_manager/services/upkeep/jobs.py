@@ -22,7 +22,7 @@ from store_manager.services.orders import address_expiry
 from store_manager.services.recovery import recovery
 from store_manager.services.shop import locations, regions, shop
 from store_manager.services.system import alarms, disks, upgrades
-from store_manager.services.upkeep import alarm_mails, currency_changes
+from store_manager.services.upkeep import alarm_mails, automatic_closings, currency_changes
 from store_manager.services.valuation import valuations
 
 if TYPE_CHECKING:
@@ -56,6 +56,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
     mail = Sender(settings)
     valuing = valuations.BackgroundValuations()
     watch_s = alarm_mails.INTERVAL_S if settings.store_address else 0
+    closing_s = automatic_closings.INTERVAL_S if interval_s else 0
     return [
         Job("webhooks", sending.start_passes, deliveries.PASS_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
         Job("commits", sending.wait_and_send, deliveries.AT_ONCE_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
@@ -66,6 +67,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
         Job("valuations", valuing.catch_up, interval_s, "valuations_put_off", "valuations_failed"),
+        Job("closings", automatic_closings.catch_up, closing_s, "closing_put_off", "closing_failed"),
         Job(
             "supplier-names", supplier_names.catch_up, supplier_names.INTERVAL_S, "renaming_put_off", "renaming_put_off"
         ),

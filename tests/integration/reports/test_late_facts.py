@@ -16,6 +16,8 @@ from tests.support.stories import SEEDS, Shop, compare
 DECEMBER, JANUARY = "from=2019-12-01&to=2019-12-31", "from=2020-01-01&to=2020-01-31"
 EVENT_AT = "2019-12-31T15:00:00Z"
 
+pytestmark = pytest.mark.usefixtures("after_set_up")
+
 
 def on(day, hour=12):
     return at(datetime.fromisoformat(f"{2019 if day.startswith('12') else 2020}-{day}T{hour:02}:00"))
@@ -89,9 +91,9 @@ def test_a_sale_that_arrives_after_a_late_count_is_taken_once_and_in_its_own_yea
     assert compare(app, story, periods=[DECEMBER, JANUARY]) == {}
 
 
-def roll_forward(shop, period, dates="event"):
-    report = shop.get(f"/stocks/reports/roll-forward?{period}&product_id={shop.product_id}&dates={dates}")
-    return [Decimal(report[name]) for name in ("opening", "losses", "closing", "booked_late")]
+def roll_forward(shop, period):
+    report = shop.get(f"/stocks/reports/roll-forward?{period}&product_id={shop.product_id}")
+    return [Decimal(report[name]) for name in ("opening", "losses", "closing")]
 
 
 def test_a_late_count_closes_its_year_and_can_be_corrected_there(app):
@@ -100,23 +102,22 @@ def test_a_late_count_closes_its_year_and_can_be_corrected_there(app):
         shop.buy(10, 60)
     with on("01-02"):
         count(shop, 7)
-    assert roll_forward(shop, DECEMBER) == [0, -180, 420, -180]
-    assert roll_forward(shop, JANUARY) == [420, 0, 420, 0]
-    assert roll_forward(shop, DECEMBER, "booking") == [0, 0, 600, 0]
+    assert roll_forward(shop, DECEMBER) == [0, -180, 420]
+    assert roll_forward(shop, JANUARY) == [420, 0, 420]
     url = f"/stocks/reports/roll-forward/movements?{DECEMBER}&product_id={shop.product_id}&dates=event&figure=losses"
     [loss] = shop.get(url)["movements"]
     assert (loss["at"][:10], loss["booked_at"][:10]) == ("2019-12-31", "2020-01-02")
 
     with on("01-03"):
         again = count(shop, 8)
-    assert roll_forward(shop, DECEMBER) == [0, -120, 480, -120]
+    assert roll_forward(shop, DECEMBER) == [0, -120, 480]
     with on("01-04"):
         shop.request("DELETE", f"/batches/{again['batch_id']}")
-    assert roll_forward(shop, DECEMBER) == [0, -180, 420, -180]
-    assert roll_forward(shop, JANUARY) == [420, 0, 420, 0]
+    assert roll_forward(shop, DECEMBER) == [0, -180, 420]
+    assert roll_forward(shop, JANUARY) == [420, 0, 420]
 
 
-def test_a_corrected_cost_has_the_date_of_its_booking_for_the_stock_and_the_sales_alike(app):
+def test_a_corrected_cost_has_the_date_of_its_delivery_for_the_stock_and_the_sales_alike(app):
     with on("12-30"):
         shop = Shop(app)
         order = shop.buy(10, 400)
@@ -125,22 +126,18 @@ def test_a_corrected_cost_has_the_date_of_its_booking_for_the_stock_and_the_sale
         order.post("costs", shop.cost(4))
     url = f"/stocks/reports/roll-forward?product_id={shop.product_id}&dates=event&"
     years = [pick(shop.get(url + one), "purchases cost_of_sales closing") for one in (DECEMBER, JANUARY)]
-    assert years == [("4000.00", "-400.00", "3600.00"), ("-3960.00", "396.00", "36.00")]
+    assert years == [("40.00", "-4.00", "36.00"), ("0.00", "0.00", "36.00")]
 
 
 @pytest.mark.parametrize(("day", "booked_at", "is_late"), [("05", "05T23:59", False), ("15", "16T00:00", True)])
-@pytest.mark.parametrize("fact", ["sale", "count"])
-def test_a_fact_is_late_from_the_first_minute_of_the_next_day(app, fact, day, booked_at, is_late):
-    month = "2018-06" if fact == "sale" else "2018-07"
+def test_a_sale_is_late_from_the_first_minute_of_the_next_day(app, day, booked_at, is_late):
+    month = "2018-06"
     with at(datetime.fromisoformat(f"{month}-01T12:00")):
         shop = Shop(app)
         shop.buy(10, "6.13")
     with at(datetime.fromisoformat(f"{month}-{booked_at}")):
-        if fact == "sale":
-            sell_offline(shop, sold_at=f"{month}-{day}T09:00:00Z")
-        else:
-            count(shop, 7, f"{month}-{day}T09:00:00Z")
-    journal = f"/orders/reports/journal?from={month}-{day}&to={month}-{day}&include=stock&per=day"
+        sell_offline(shop, sold_at=f"{month}-{day}T09:00:00Z")
+    journal = f"/orders/reports/journal?from={month}-{day}&to={month}-{day}&per=day"
     lines, late_lines = (
         [pick(line, "account debit credit") for line in shop.get(url)["lines"]]
         for url in (journal, f"{journal}&late_after={month}-01T00:00Z")

@@ -20,6 +20,8 @@ from tests.support.shop.tills import configured_shop
 
 OLD, NEW = "from=2019-01-01&to=2019-12-31", "from=2020-01-01&to=2020-12-31"
 
+pytestmark = pytest.mark.usefixtures("after_set_up")
+
 
 def on(day):
     return at(datetime.fromisoformat(f"{2019 if day.startswith('12') else 2020}-{day}T12:00"))
@@ -27,7 +29,7 @@ def on(day):
 
 @pytest.fixture(scope="module")
 def api(settings, database):
-    """A lamp costs 60.00, and sells for 100.00 plus 5.00 and 9.98 of taxes."""
+    """A lamp costs 60.00 and 1.00 of late freight, and sells for 100.00 plus 5.00 and 9.98 of taxes."""
     with configured_shop(), chain_of_shops():
         api = Stockroom(create_app(settings, database))
         with on("12-01"):
@@ -78,22 +80,22 @@ def read_page(api, year, location="all"):
     return taxes | {name: Decimal(one) for name, one in page.items() if name not in ("from", "to", "currency")}
 
 
-def test_the_old_year_has_its_late_sale_and_count_and_explains_the_sales_report(api):
+def test_the_old_year_has_its_late_sale_count_and_freight_and_explains_the_sales_report(api):
     assert {name: one for name, one in read_page(api, OLD).items() if one} == (
-        {"revenue": 700, "cost_of_sales": 300, "gross_profit": 400, "losses": 120, "result": 280}
-        | {"purchases": 1800, "closing_stock": 1380, "GST": 35, "QST": Decimal("69.84")}
+        {"revenue": 700, "cost_of_sales": 305, "gross_profit": 395, "losses": 122, "result": 273}
+        | {"purchases": 1830, "closing_stock": 1403, "GST": 35, "QST": Decimal("69.84")}
         | {"debts": Decimal("114.98"), "gift_cards": 30, "customer_deposits": 20}
         | {"sales_report_revenue": 650, "imported_sales": -50, "not_yet_paid": -100, "refunded_later": 200}
-        | {"not_handed_over": 200, "late_revenue": 100, "late_stock": -180}
+        | {"not_handed_over": 200, "late_revenue": 100, "provisional": True}
     )
 
 
-def test_the_new_year_has_the_refunds_the_bad_debt_and_the_freight(api):
+def test_the_new_year_has_the_refunds_and_the_bad_debt(api):
     page = read_page(api, NEW)
     expected = (
         {"sales_report_revenue": 100, "placed_earlier": 100, "refunds_of_earlier_sales": -200, "revenue": 0}
-        | {"opening_stock": 1380, "purchases": 30, "bad_debts": 100, "debts": Decimal("14.98"), "gift_cards": 20}
-        | {"not_handed_over": 0, "late_revenue": 0, "late_stock": 0, "customer_deposits": 0}
+        | {"opening_stock": 1403, "purchases": 0, "bad_debts": 100, "debts": Decimal("14.98"), "gift_cards": 20}
+        | {"not_handed_over": 0, "late_revenue": 0, "customer_deposits": 0}
     )
     assert {name: page[name] for name in expected} == expected
     assert page["closing_stock"] == Decimal(
@@ -155,18 +157,13 @@ def test_hledgers_income_statement_and_balance_sheet_equal_the_page(api, year, p
 
 @pytest.mark.parametrize("per", ["day", "document"])
 def test_the_late_bookings_since_an_export_can_be_exported_alone(api, per):
-    def late_lines(after):
-        url = f"/orders/reports/journal?{OLD}&location=all&include=stock&per={per}&late_after={after}"
-        return [(one["date"], one["booked_on"], one["account"], one["credit"]) for one in api.get(url)["lines"]]
+    def late_sales(after):
+        lines = api.get(f"/orders/reports/journal?{OLD}&location=all&per={per}&late_after={after}")["lines"]
+        return [(one["date"], one["booked_on"], one["credit"]) for one in lines if one["account"] == "sales"]
 
-    count = ("2019-12-31", "2020-01-03", "inventory", "120.00")
-    sale = [("2019-12-31", "2020-01-02", "sales", "100.00"), ("2019-12-31", "2020-01-02", "inventory", "60.00")]
-    assert [one for one in late_lines("2019-12-01T00:00Z") if one[2] in ("sales", "inventory")] == [
-        *sale[:1],
-        count,
-        *sale[1:],
-    ]
-    assert late_lines("2020-01-02T13:00:00Z") == [count, (*count[:2], "stock_losses", "0.00")]
+    assert late_sales("2019-12-01T00:00Z") == [("2019-12-31", "2020-01-02", "100.00")]
+    assert late_sales("2020-01-02T13:00:00Z") == []
+    api.get(f"/orders/reports/journal?{OLD}&per={per}&include=stock&late_after=2019-12-01T00:00Z", status=400)
     file = api.request(
         "GET", f"/journal/export?layout=hledger&{OLD}&location=all&per={per}&late_after=2020-01-01T00:00Z"
     )
@@ -177,7 +174,7 @@ def test_the_late_bookings_since_an_export_can_be_exported_alone(api, per):
 def test_the_table_has_a_row_for_each_amount(api):
     text = api.request("GET", f"/journal/period?{OLD}&location=all", Accept="text/csv").text
     rows = {row["line"]: row["amount"] for row in csv.DictReader(text.splitlines())}
-    assert [rows[name] for name in ("gross_profit", "not_yet_paid", "QST 9.975%")] == ["400.00", "-100.00", "69.84"]
+    assert [rows[name] for name in ("gross_profit", "not_yet_paid", "QST 9.975%")] == ["395.00", "-100.00", "69.84"]
 
 
 def test_the_page_says_if_the_two_revenues_disagree(api, monkeypatch):

@@ -1,8 +1,12 @@
 """The journal for accounting programs."""
 
+from datetime import timedelta
+
+from store_manager import clocks
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.reports import day
 from tests.support.effects.tills import open_till, refunded_sale
+from tests.support.plugins.times import at
 from tests.support.shop.locations import chain_of_shops
 
 LATE_AFTER = "2020-01-01T00:00Z"
@@ -36,3 +40,18 @@ def period(shop):
     shop.order(shop.product(9), steps=["payment"])
     vary = {"?from": day(2), "?to": day(-2), "?location": "north"}
     return Call(f"/journal/period?from={day(-2)}&to={day(2)}", vary=vary, only=("revenue",))
+
+
+def sell_long_ago(shop):
+    """Sell in a month that has ended, and return that month with the one before it."""
+    sold_at = clocks.now().replace(day=1, hour=12) - timedelta(days=3)
+    with at(sold_at):
+        items = [{"product_id": shop.product(9, cost=2), "quantity": 2}]
+        shop.send("POST", "/sales", {"items": items, "payments": [{"method": "CARD"}]})
+    return f"{sold_at:%Y-%m}", f"{sold_at - timedelta(days=31):%Y-%m}"
+
+
+@case("close_month")
+def close_month(shop):
+    month, earlier = sell_long_ago(shop)
+    return Call("/journal/closings", {"month": month}, vary={"month": earlier})

@@ -38,6 +38,7 @@ from tests.support.effects import (
 from tests.support.effects.addresses import ADDRESS, order_with_address, replaced_customer_with_address
 from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.excess_deposits import shrink
+from tests.support.effects.journal_files import sell_long_ago
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
 from tests.support.shop.shops import AWKWARD_COST, AWKWARD_PRICE
@@ -847,3 +848,9 @@ def upload_lost_records(shop):
 def apply_lost_records(shop):
     shop.send("POST", "/restore/uploads", upload_lost_records(shop).body)
     return Call("/restore/applications")
+
+
+@case("reopen_month")
+def reopen_month(shop):
+    month, _ = sell_long_ago(shop)
+    return Call("/journal/closings/" + shop.send("POST", "/journal/closings", {"month": month})["closing_id"])

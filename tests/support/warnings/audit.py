@@ -1,6 +1,6 @@
 """The findings of the audit. Each producer plants several faults in one store, and audits it once."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from unittest.mock import patch
 from uuid import UUID, uuid4
@@ -27,6 +27,7 @@ from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.purchasing import settling, transfers
 from store_manager.services.recovery import recovery
+from store_manager.services.reports import month_closings
 from store_manager.services.reports.sales import DayRange, find_best_sellers
 from store_manager.services.stock import consignment_moves, reservations
 from store_manager.services.unique_values import claims
@@ -248,6 +249,17 @@ def faults_of_stored_sums(database, settings, travel):
     with patch.object(journal, "note_change"):
         position = bookings.Position(noon, bookings.ORDER, str(uuid4()), "1")
         journal.add(position, Figures().add(Figure.SALES, Decimal("0.01")))
+    return audit()
+
+
+@produces(
+    "finding CLOSED_MONEY_WRONG: The closed days do not add up to the closing's totals",
+)
+def faults_of_closed_money(database, settings):
+    closing, _ = month_closings.close(date(2020, 1, 1))
+    planter(database, settings)(
+        "DELETE FROM @closed_money WHERE closing_id = %s AND location = 'main'", closing.closing_id
+    )
     return audit()
 
 

@@ -41,6 +41,8 @@ def lose_database(*_, **__):
     "log recovery_put_off: The recovery of interrupted changes is put off. No node responds.",
     "log sales_sums_put_off: The sums of sales are put off. No node responds.",
     "log journal_sums_put_off: The sums of the accounting journal are put off. No node responds.",
+    "log valuations_put_off: The valuation of stocks is put off. No node responds.",
+    "log closing_put_off: The closing of a month is put off. No node responds.",
     "log renaming_put_off: The renaming of a supplier is put off. No node responds.",
     "log expiry_put_off: The removal of old addresses is put off. No node responds.",
     "log mail_put_off: The sending of e-mail is put off. No node responds.",

@@ -138,7 +138,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
         "POST /spreadsheets",
-        *("GET /journal/export", "GET /journal/period"),
+        *("GET /journal/export", "GET /journal/period", "GET /journal/closings", "POST /journal/closings"),
+        *("GET /journal/closings/{closing_id}", "DELETE /journal/closings/{closing_id}"),
         *("GET /suppliers", "POST /suppliers"),
         *(f"{method} /supplier-matches" for method in ("GET", "PUT", "DELETE")),
         "POST /orders/{order_id}/ready-mails",
@@ -340,7 +341,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
             continue
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue
-        if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
+        # A repeat changes nothing.
+        if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption", "POST /journal/closings"):
             continue
         # They only read; a booking has one invoice, an invoice one cancellation, and a quote one withdrawal.
         if name.endswith(("/availability", "/quote.html", "}/invoices", "{number}/cancellation", "/withdrawal")):

@@ -12,6 +12,7 @@ import pytest
 from store_manager.errors import RequestInvalid
 from store_manager.services.reports.accounting import DOCUMENTS, FIXED_ACCOUNTS, JournalLine
 from store_manager.services.reports.journal_files import Choices, write
+from store_manager.services.reports.journal_layouts import LAYOUTS
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.shop.values import Account, Shop
 
@@ -30,8 +31,9 @@ def sale(day=DAY, document="order/7KQ4-M2XD/1", account="payments:CASH"):
     ]
 
 
-def export(layout, lines=None, settings=SHOP, currency="EUR", **options):
-    return write(sale() if lines is None else lines, MARCH, Choices(layout, **options), settings, currency)
+def export(layout, lines=None, settings=SHOP, currency="EUR", closed_until=MARCH.end, **options):
+    lines = sale() if lines is None else lines
+    return write(lines, MARCH, Choices(layout, **options), settings, currency, closed_until=closed_until)
 
 
 def refusal(*arguments, **options):
@@ -117,9 +119,19 @@ def test_a_fec_has_the_stock_in_a_journal_of_its_own():
     assert [line[:9] for line in export("fec", lines).text.splitlines()[1::2]] == ["VE\tVentes", "ST\tStocks"]
 
 
-def test_the_days_of_two_locations_have_different_names():
-    file = write(sale(document=f"day/{DAY}"), replace(MARCH, location="north"), Choices("sage"), SHOP, "EUR")
-    assert file.text.splitlines()[1].startswith("day/2026-03-02/north,")
+@pytest.mark.parametrize("kind", ["day", "money_correction"])
+def test_the_days_of_two_locations_have_different_names(kind):
+    north = replace(MARCH, location="north")
+    file = write(sale(document=f"{kind}/{DAY}"), north, Choices("sage"), SHOP, "EUR", closed_until=MARCH.end)
+    assert file.text.splitlines()[1].startswith(f"{kind}/2026-03-02/north,")
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_the_entries_of_open_days_say_that_they_are_provisional(layout):
+    closed, partly_open, still_open = (export(layout, closed_until=day) for day in (MARCH.end, DAY, MARCH.start))
+    assert "provis" not in closed.name + closed.text + partly_open.text
+    assert "provis" in still_open.text
+    assert ("-provisional." in partly_open.name) == (layout != "fec"), "the law prescribes the name of an FEC"
 
 
 def test_long_journal_numbers_are_shortened_and_stay_apart():

@@ -1,0 +1,87 @@
+"""Audits the money of closed months: the frozen days add up to their totals, and equal the bookings that they had."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from datetime import date, timedelta
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import month_closings as closing_rows
+from store_manager.dao.scans import ScanPage
+from store_manager.maintenance.audit.findings import Check, Code, Finding, Severity
+from store_manager.models.journal import Figures
+from store_manager.models.locations import ALL, MAIN
+from store_manager.models.month_closings import MonthClosing
+from store_manager.services.money import journal, untaxed
+from store_manager.services.reports import closed_money
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from uuid import UUID
+
+    from store_manager.models.month_closings import ClosedMoney
+
+
+class ClosedMoneyCheck(Check[MonthClosing, "UUID"]):
+    """Checks the money of every valid closing. Only a reopening repairs it, which is the owner's decision."""
+
+    name = "closed_money"
+
+    def pages(self) -> Iterator[ScanPage[MonthClosing]]:
+        """Yield each closing."""
+        closings = closing_rows.list_valid()
+        for number, closing in enumerate(closings, 1):
+            yield ScanPage([closing], number / len(closings))
+
+    def select_suspects(self, items: list[MonthClosing]) -> list[UUID]:
+        """Return every closing."""
+        return [closing.closing_id for closing in items]
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return a finding for each location whose money is wrong in a closing."""
+        former = None
+        for closing in closing_rows.list_valid():
+            if closing.closing_id == key:
+                return list(_judge(closing, former))
+            former = closing
+        return []
+
+
+def _judge(closing: MonthClosing, former: MonthClosing | None) -> Iterator[Finding]:
+    booked = _sum_bookings(closing)
+    for location in sorted({ALL, MAIN, *closing.set_up_days}):
+        where = f"closed_money {closing.month:%Y-%m} {location}"
+        rows = closing_rows.list_money(closing.closing_id, location, date.min, closing.last_day)
+        before = closed_money.read_totals(former, location) if former else Figures()
+        if not _add_up(before, rows):
+            yield Finding(Code.CLOSED_MONEY_WRONG, "The closed days do not add up to the closing's totals", where)
+        elif day := _find_differing_day(rows, booked[location]):
+            what = f"{day} was closed with other bookings than it has now, and the next open day makes up for that"
+            yield Finding(Code.CLOSED_MONEY_WRONG, what, where, Severity.NOTE)  # as after a change of the time zone
+
+
+def _add_up(before: Figures, rows: list[ClosedMoney]) -> bool:
+    has_totals = bool(rows) and rows[-1].totals is not None
+    return has_totals and closed_money.sum_rows(rows).add_all(before) == Figures.decode(rows[-1].totals)
+
+
+def _find_differing_day(rows: list[ClosedMoney], booked: dict[date, Figures]) -> date | None:
+    frozen = {row.day: Figures.decode(row.figures) for row in rows}
+    return min((day for day in {*frozen, *booked} if frozen.get(day, {}) != booked.get(day, {})), default=None)
+
+
+def _sum_bookings(closing: MonthClosing) -> dict[str, dict[date, Figures]]:
+    """Return, by location and day, the sum of the bookings of a closing's months that had arrived before it."""
+    timezones = closed_money.list_timezones()
+    start = clocks.bounds_of_day(closing.first_month, timezones[ALL])[0] - timedelta(days=2)
+    end = clocks.bounds_of_day(closing.last_day, timezones[ALL])[1] + timedelta(days=2)  # other zones' days, too
+    sums = defaultdict[str, dict[date, Figures]](lambda: defaultdict(Figures))
+    for position, figures in untaxed.add_to(journal.walk(start, end)):
+        if figures.received_at and figures.received_at > closing.made_at:
+            continue
+        for location in (ALL, figures.location):
+            day = clocks.day_of(position.at, timezones.get(location, timezones[ALL]))
+            if closing.first_month <= day <= closing.last_day:
+                sums[location][day].add_all(figures)
+    return sums

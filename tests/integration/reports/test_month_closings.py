@@ -1,0 +1,320 @@
+"""A closed month never changes, and what arrives later shows on the first open day."""
+
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from uuid import UUID, uuid4
+
+import pytest
+
+from store_manager import clocks
+from store_manager.app import create_app
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import month_closings as closing_rows
+from store_manager.maintenance.audit.findings import GracePeriod, Severity
+from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
+from store_manager.models.journal import Figure, Figures
+from store_manager.services.money import bookings, journal
+from store_manager.services.reports import month_closings
+from store_manager.services.shop import locations
+from store_manager.services.system import restores
+from store_manager.services.upkeep import automatic_closings
+from store_manager.services.valuation import closed_stock
+from tests.support.database import keyspaces
+from tests.support.hledger import hledger
+from tests.support.plugins.times import at
+from tests.support.shop.locations import add_location, limit_caller
+from tests.support.shop.purchasing import item, new_goods, purchase
+from tests.support.shop.sale_items import pick
+from tests.support.shop.stock_api import Stockroom
+from tests.support.shop.tills import configured_shop
+from tests.support.upgrades import unfinished_upgrade
+
+pytestmark = pytest.mark.usefixtures("after_set_up")
+
+CLOSINGS = "/journal/closings"
+DECEMBER, JANUARY = "from=2019-12-01&to=2019-12-31", "from=2020-01-01&to=2020-01-31"
+FEBRUARY, WINTER = "from=2020-02-01&to=2020-02-29", "from=2019-12-01&to=2020-02-29"
+NEW_YEARS_EVE = "2019-12-31T15:00:00Z"
+OF_THE_SALES_REPORT = ("sales_report_revenue", "closed_months")
+
+
+def go_to(travel, moment):
+    """Stop the clock on a day of the winter, by default at noon."""
+    year = 2019 if moment.startswith("12") else 2020
+    travel.to(datetime.fromisoformat(f"{year}-{moment}" + ("" if "T" in moment else "T12:00")))
+
+
+class Books(Stockroom):
+    def sell_lamp(self, **more):
+        return self.sell(item(self.lamp, 1), **more)
+
+    def close(self, month, status=201):
+        return self.call("POST", CLOSINGS, status=status, month=month)
+
+    def reopen(self, closing, status=204):
+        return self.call("DELETE", f"{CLOSINGS}/{closing['closing_id']}", status=status)
+
+    def page(self, period, location="all"):
+        page = self.get(f"/journal/period?{period}&location={location}")
+        assert page["revenues_agree"], page
+        return page
+
+    def lines(self, query, location="all"):
+        return self.get(f"/orders/reports/journal?{query}&location={location}")["lines"]
+
+    def sales(self, query, location="all"):
+        """Return the day, the kind of document and the amount of each credit to the sales."""
+        lines = (line for line in self.lines(query, location) if line["account"] == "sales")
+        return [(line["date"], line["document"].partition("/")[0], line["credit"]) for line in lines]
+
+    def read_all(self, period, location="all"):
+        """Return all that an accountant can read of a period."""
+        paths = ["/orders/reports/taxes?", "/orders/reports/takings?", "/stocks/reports/roll-forward?"]
+        for per in ("day", "document"):
+            paths += [f"/orders/reports/journal?include=stock&per={per}&"]
+            paths += [f"/journal/export?layout=hledger&include=stock&per={per}&"]
+        texts = {path: self.request("GET", f"{path}{period}&location={location}").text for path in paths}
+        return texts | {
+            name: one for name, one in self.page(period, location).items() if name not in OF_THE_SALES_REPORT
+        }
+
+
+@pytest.fixture
+def api(settings, database, travel):
+    """A new store. In December, it has bought 10 lamps at 5.00, and sold 4 at 100.00 plus taxes. It is 2 January."""
+    keyspaces.reset(database)
+    with configured_shop():
+        api = Books(create_app(settings, database))
+        go_to(travel, "12-10")
+        api.lamp = new_goods(cost=None, price=Decimal(100))
+        api.bought = purchase(api, item(api.lamp, 10, unit_cost=5)).sent()
+        api.bought.post("arrivals", item(api.lamp, 10))
+        api.sell(item(api.lamp, 4))
+        go_to(travel, "01-02")
+        yield api
+
+
+def audit():
+    check = ClosedMoneyCheck(GracePeriod(timedelta(seconds=-1)))
+    return [(one.where, one.severity) for page in check.pages() for one in check.check_page(page.items)]
+
+
+def test_late_facts_leave_a_closed_month_alone_and_show_on_the_first_open_day(api, travel):
+    api.close("2019-12")
+    closed = api.read_all(DECEMBER)
+    travel.by(minutes=1)
+    api.sell_lamp(sold_at=NEW_YEARS_EVE)
+    api.bought.post("freight", freight=10)
+    api.sell_lamp()
+
+    assert api.read_all(DECEMBER) == closed
+    names = "revenue cost_of_sales closing_stock closed_months provisional"
+    assert pick(api.page(DECEMBER), names) == ("400.00", "20.00", "30.00", "-100.00", False)
+    assert pick(api.page(JANUARY), names) == ("200.00", "16.00", "24.00", "100.00", True), "a lamp now costs 6.00"
+    assert pick(api.page(WINTER), names) == ("600.00", "36.00", "24.00", "0.00", True)
+    correction = ("2020-01-01", "money_correction", "100.00")
+    assert api.sales(f"{JANUARY}&per=day") == [correction, ("2020-01-02", "day", "100.00")]
+    assert api.sales(f"{JANUARY}&per=document") == [correction, ("2020-01-02", "order", "100.00")]
+    assert api.sales("from=2020-01-02&to=2020-01-31&per=day") == [("2020-01-02", "day", "100.00")]
+    assert api.get(f"/orders/reports/taxes?{JANUARY}")["taxes"][0]["total"] == "10.00"
+    for per in ("day", "document"):
+        assert api.sales(f"{WINTER}&per={per}&late_after=2020-01-01T00:00Z") == [correction]
+        file = api.request("GET", f"/journal/export?layout=hledger&include=stock&per={per}&{WINTER}")
+        assert pick(hledger(file.data, "balance"), "revenues:sales assets:inventory") == ("-600.00 CAD", "24.00 CAD")
+    assert audit() == []
+
+
+def test_a_correction_is_closed_with_its_month_and_a_later_one_goes_on_to_the_next(api, travel):
+    api.sell_lamp(sold_at=NEW_YEARS_EVE)
+    api.close("2019-12")
+    api.sell_lamp(sold_at=NEW_YEARS_EVE)
+    go_to(travel, "02-01")
+    assert pick(api.close("2020-01"), "first_month month") == ("2020-01", "2020-01")
+    closed = api.read_all(JANUARY)
+    travel.by(minutes=1)
+    api.sell_lamp(sold_at="2020-01-31T15:00:00Z")
+
+    assert api.read_all(JANUARY) == closed
+    corrections = [("2020-01-01", "money_correction", "100.00"), ("2020-02-01", "money_correction", "100.00")]
+    for per, kind in (("day", "day"), ("document", "order")):
+        in_time = [("2019-12-10", kind, "400.00"), ("2019-12-31", kind, "100.00")]
+        assert api.sales(f"{WINTER}&per={per}") == in_time + corrections
+    assert [api.page(one)["revenue"] for one in (DECEMBER, JANUARY, FEBRUARY)] == ["500.00", "100.00", "100.00"]
+    assert audit() == []
+
+
+def test_any_late_booking_is_a_correction_and_a_repeated_one_stays_where_it_is(api):
+    api.close("2019-12")
+    closed = api.read_all(DECEMBER)
+    noon = datetime.fromisoformat("2019-12-10T12:00")
+    [(position, figures)] = journal.walk(noon, noon + timedelta(hours=1))
+    journal.add(position, figures)
+    points = Figures().add(Figure.POINTS_EARNED, Decimal("4.00"))
+    journal.add(position._replace(part="points"), points)
+    journal_rows.forget_sums(noon, clocks.now())  # as after a restore
+
+    assert api.read_all(DECEMBER) == closed
+    for per in ("day", "document"):
+        lines = [pick(line, "date account debit") for line in api.lines(f"{JANUARY}&per={per}")]
+        assert lines == [("2020-01-01", "loyalty_costs", "4.00"), ("2020-01-01", "loyalty_points", "0.00")]
+
+
+def test_a_branch_in_another_time_zone_closes_its_own_days(api, travel):
+    locations.create({"location": "west", "name": "West", "timezone": "America/Vancouver"})
+    go_to(travel, "01-01T08:04")
+    assert api.close("2019-12", 409)["code"] == "CONFLICT", "a sale of 23:59 in Vancouver may be in flight"
+    go_to(travel, "01-02")
+    evening = {"location": "west", "sold_at": "2020-01-01T05:00:00Z"}
+    api.sell_lamp(**evening)
+    api.close("2019-12")
+    api.sell_lamp(**evening)
+
+    for per, kind in (("day", "day"), ("document", "order")):
+        west = [("2019-12-31", kind, "100.00"), ("2020-01-01", "money_correction", "100.00")]
+        assert api.sales(f"{WINTER}&per={per}", "west") == west
+    assert [api.page(one)["revenue"] for one in (DECEMBER, JANUARY)] == ["400.00", "200.00"], "the chain counts in UTC"
+    assert audit() == []
+
+
+def test_a_sale_that_arrives_during_a_closing_is_closed_with_its_cost(api, monkeypatch):
+    store, late = closed_stock.store, [NEW_YEARS_EVE]
+
+    def store_then_sell(*arguments):
+        earliest = store(*arguments)
+        if late:
+            api.sell_lamp(sold_at=late.pop())
+        return earliest
+
+    monkeypatch.setattr(closed_stock, "store", store_then_sell)
+    month_closings.close(date(2019, 12, 1))
+    assert pick(api.page(DECEMBER), "revenue cost_of_sales") == ("500.00", "25.00")
+
+
+def test_of_two_closings_at_once_one_counts(api, monkeypatch):
+    insert = closing_rows.insert
+
+    def insert_after_a_rival(row):
+        monkeypatch.setattr(closing_rows, "insert", insert)
+        month_closings.close(row.month)
+        return insert(row)
+
+    monkeypatch.setattr(closing_rows, "insert", insert_after_a_rival)
+    closing, is_new = month_closings.close(date(2019, 12, 1))
+    assert not is_new
+    assert [UUID(one["closing_id"]) for one in api.get(CLOSINGS)["closings"]] == [closing.closing_id]
+
+
+def test_a_reopening_is_listed_keeps_the_former_figures_and_gives_corrections_their_own_day(api, travel):
+    december = api.close("2019-12")
+    assert api.close("2019-11", 200) == api.close("2019-12", 200) == december
+    api.sell_lamp(sold_at=NEW_YEARS_EVE)
+    go_to(travel, "02-01")
+    january = api.close("2020-01")
+    assert api.reopen(december, 409)["code"] == "CONFLICT"
+    assert api.reopen({"closing_id": uuid4()}, 404)["code"] == "NOT_FOUND"
+    for closing in (january, january, december):
+        travel.by(minutes=1)
+        api.reopen(closing)
+
+    assert pick(api.get(CLOSINGS), "closed_until next_month") == (None, "2019-12")
+    assert pick(api.page(DECEMBER), "revenue closing_stock provisional") == ("500.00", "25.00", True)
+    changes = api.get("/changes?kind=LOCATION")["changes"]
+    assert [one["details"] for one in changes] == [
+        "closed_until: 2019-12-31 → 2019-11-30",
+        "closed_until: 2020-01-31 → 2019-12-31",
+    ]
+    travel.by(minutes=1)
+    assert pick(api.close("2020-01"), "first_month month") == ("2019-12", "2020-01")
+    shown = [api.get(f"{CLOSINGS}/{one['closing_id']}") for one in api.get(CLOSINGS)["closings"]]
+    assert [(*pick(one, "revenue closing_stock"), bool(one["reopened_at"])) for one in shown] == [
+        ("500.00", "25.00", False),
+        ("100.00", "25.00", True),
+        ("400.00", "30.00", True),
+    ]
+    assert api.sales(f"{JANUARY}&per=document") == []
+
+
+def test_reports_and_files_of_open_days_say_that_they_are_provisional(api):
+    api.close("2019-12")
+    api.sell_lamp()
+    for path in ("/journal/period", "/orders/reports/journal", "/stocks/reports/roll-forward"):
+        assert [api.get(f"{path}?{period}")["provisional"] for period in (DECEMBER, WINTER)] == [False, True]
+    closed, partly = (api.request("GET", f"/journal/export?layout=hledger&{one}") for one in (DECEMBER, WINTER))
+    assert ["provisional" in one.headers["Content-Disposition"] for one in (closed, partly)] == [False, True]
+    assert ["provisoire" in line for line in partly.text.splitlines() if "(day/" in line] == [False, True]
+
+
+def test_a_closing_is_refused_too_early_during_an_upgrade_and_to_the_owner_of_one_shop(api, monkeypatch):
+    statuses = {"2020-01": 409, "2999-12": 409, "2019-13": 400, "2019-12-31": 400, "0000-01": 400}
+    assert {month: api.send("POST", CLOSINGS, month=month).status_code for month in statuses} == statuses
+    with unfinished_upgrade():
+        assert api.close("2019-12", 409)["code"] == "UPGRADE_UNFINISHED"
+        automatic_closings.catch_up()
+        assert api.get(CLOSINGS) == {"closings": [], "closed_until": None, "next_month": None, "closes_on": None}
+        assert metadata_rows.find(automatic_closings.RUNNING_DAYS) is None
+    closing = api.close("2019-12")
+    add_location("north")
+    assert api.page(DECEMBER, "north")["revenue"] == "0.00"
+    limit_caller(monkeypatch, "north", role="owner")
+    api.close("2019-12", 403)
+    api.reopen(closing, 403)
+    api.call("GET", f"{CLOSINGS}/{closing['closing_id']}", status=403)
+
+
+def test_the_audit_finds_a_changed_day_and_notes_a_booking_that_the_closing_lacks(api):
+    closing_id = UUID(api.close("2019-12")["closing_id"])
+    noon = datetime.fromisoformat("2019-12-10T12:00")
+    points = Figures().add(Figure.POINTS_EARNED, 1).encode()
+    journal_rows.add(str(bookings.Position(noon, bookings.ORDER, str(uuid4()), "points")), points)
+    [day] = closing_rows.list_money(closing_id, "main", noon.date(), noon.date())
+    closing_rows.insert_money(day.replace(figures=points))
+    assert audit() == [("closed_money 2019-12 all", Severity.NOTE), ("closed_money 2019-12 main", Severity.WRONG)]
+
+
+def run_daily(first, last, every=1):
+    """Run the job on these days of 2020, and return the day on which it has closed a month, if any."""
+    day, closed_until = datetime.fromisoformat(f"2020-{first}T12:00"), month_closings.find_closed_until()
+    while f"{day:%m-%d}" <= last:
+        with at(day):
+            automatic_closings.catch_up()
+        if month_closings.find_closed_until() != closed_until:
+            return f"{day:%m-%d}"
+        day += timedelta(days=every)
+    return None
+
+
+def test_a_month_closes_by_itself_35_days_after_its_end_but_not_during_the_set_up(api, travel):
+    locations.change("main", {"set_up_until": date(2019, 12, 15)})
+    assert pick(api.get(CLOSINGS), "next_month closes_on") == ("2019-12", "2020-02-04")
+    assert run_daily("01-25", "02-29") == "02-04"
+    go_to(travel, "02-04")
+    listed = api.get(CLOSINGS)
+    assert pick(listed, "closed_until next_month closes_on") == ("2019-12-31", "2020-01", "2020-03-06")
+    assert listed["closings"][0]["closed_by"] is None
+
+    locations.change("main", {"set_up_until": date(2020, 4, 7)})
+    assert run_daily("03-25", "04-30") == "04-08"
+    assert month_closings.find_closed_until() == date(2020, 2, 29), "both months were due"
+
+
+def reopen_november():
+    month_closings.reopen(month_closings.close(date(2019, 11, 1))[0].closing_id)
+
+
+@pytest.mark.parametrize("disturb", [restores.record, reopen_november, lambda: clock_reset_rows.record(clocks.now())])
+def test_a_month_waits_for_seven_running_days_after_a_disturbance(api, travel, disturb):
+    locations.change("main", {"set_up_until": date(2019, 12, 15)})
+    assert run_daily("01-25", "02-02") is None
+    go_to(travel, "02-03")
+    disturb()
+    assert api.get(CLOSINGS)["closes_on"] == "2020-02-11"
+    assert run_daily("02-03", "02-29", every=2) == "02-19", "a server has run on every second day"
+
+
+@pytest.mark.usefixtures("api")
+def test_a_month_waits_for_seven_running_days_after_a_jump_of_the_clock():
+    locations.change("main", {"set_up_until": date(2019, 12, 15)})
+    assert run_daily("01-02", "01-12") is None
+    assert run_daily("06-01", "06-30") == "06-09"
