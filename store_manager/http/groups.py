@@ -22,7 +22,7 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
         "Sales, margins, stock and the journal",
         (
             *("reports", "breakdowns", "costs", "promotion-report", "stock reports"),
-            *("roll-forward", "journal", "period", "changes"),
+            *("roll-forward", "journal", "period", "closings", "method change", "changes"),
         ),
     ),
     "purchases": (
