@@ -6,7 +6,7 @@ order of events that explains all of this: nothing acknowledged is missing, noth
 sold twice, and no read is older than what somebody had been told before. Each contradiction is reported as the breach
 of a rule (`checks.Rule`). Cashiers sell, refund and close shifts meanwhile: no cent may be lost or doubled, no receipt
 number skipped, and no gift card overspent (`money_checks.MoneyRule`). Clerks transfer and buy goods, and an importer
-creates products: no unit and no cent of stock value may be lost or doubled in the chain (`goods_checks.GoodsRule`).
+creates products: no unit may be lost or doubled, and all have the average cost (`goods_checks.GoodsRule`).
 
 `make chaos` produces a history and checks it. To check a recorded one again:
 

@@ -25,13 +25,13 @@ if TYPE_CHECKING:
 class GoodsRule(StrEnum):
     """A rule that the goods of every history have to keep."""
 
-    LEDGER = "the movements of a stock add up to its units and its value, and neither is ever negative"
-    AVERAGE = "units leave a stock at its average cost, or go back to their supplier at their order's cost"
+    LEDGER = "the movements of a stock add up to its units, which are never negative"
+    AVERAGE = "a product has one cost at all locations, which is an average of what was counted and bought"
     IMPORTED = "an acknowledged line of an import is one product, with its stock"
     SOLD = "a sale takes its units once at its till's location, and a rejected sale puts back what it took"
-    TAKEN_BACK = "a return brings its share of the sale's value to the location of its till"
+    TAKEN_BACK = "a return brings its unit to the location of its till"
     STEPS = "a step of a document is stored once as it was acknowledged, and never if it was refused"
-    MOVED = "each step of a document moves its units and their value exactly once"
+    MOVED = "each step of a document moves its units exactly once"
     TRANSIT = "sent = arrived + lost + in transit, in units and in value"
     BOUGHT = "a purchase brings its units at their cost and freight"
     CHAIN = "the chain holds what was counted and bought, less what was sold, sent back and lost"
@@ -44,6 +44,8 @@ Found = tuple[GoodsRule, str, str]
 ALLOWED_TIMES = {Outcome.OK: (1,), Outcome.FAIL: (0,), Outcome.UNKNOWN: (0, 1)}
 SOLD_AHEAD = ("FOUND", "SETTLED")
 """The reasons of the movements that add to a shortage and settle it."""
+HALF_A_CENT = Fraction(501, 1000)
+"""It is a little more, because the store rounds a cost before it multiplies that with a million units."""
 OUTFLOWS = ("DISPATCH", "RETURN")
 REFUSALS_OF_STEPS = ("STOCK_SHORT", "TOO_MANY_UNITS", "CONSIGNMENT_STATE_CONFLICT", "IDEMPOTENCY_KEY_SPENT")
 
@@ -70,12 +72,12 @@ class Lot:
 
 
 class Move(NamedTuple):
-    """A movement that changed the units on hand or their value. Its lot is without a correction of the value."""
+    """A movement that changed the units on hand."""
 
     product_id: str
     location: str
     reason: str
-    lot: Lot
+    units: int
     note: str | None = None
 
 
@@ -85,7 +87,7 @@ def check_goods(history: History) -> Iterator[Found]:
     operations = {one.attempts[0].operation: one for one in history.operations}
     moves = list_moves(goods)
     for stock in goods.stocks:
-        yield from _check_ledger(stock, goods)
+        yield from _check_ledger(stock)
     yield from _check_imports(goods, history.operations)
     for selling in history.operations:
         if selling.kind is OperationKind.SELL:
@@ -97,10 +99,13 @@ def check_goods(history: History) -> Iterator[Found]:
     for document_id, document in goods.documents.items():
         yield from _check_moves(document_id, document, moves[document_id])
         if "transfer_id" in document:
-            yield from _check_transfer(document, moves[document_id])
+            yield from _check_transfer(document)
         else:
-            yield from _check_purchase(document, operations)
-    yield from _check_chain(history, moves)
+            yield from _check_purchase(document, operations, goods)
+    counted = _list_first_counts(history)
+    yield from _check_chain(history, moves, counted)
+    for product_id, lots in counted.items():
+        yield from _check_cost(product_id, lots, goods)
 
 
 def list_moves(goods: Goods) -> defaultdict[str | None, list[Move]]:
@@ -108,8 +113,8 @@ def list_moves(goods: Goods) -> defaultdict[str | None, list[Move]]:
     moves = defaultdict[str | None, list[Move]](list)
     for stock in goods.stocks:
         for row in sorted(stock["movements"], key=itemgetter("version")):
-            if (lot := _lot(row, "delta", "value_delta") - _correction(row)) != Lot():
-                move = Move(stock["product_id"], stock["location"], row["reason"], lot, row["note"])
+            if row["delta"]:
+                move = Move(stock["product_id"], stock["location"], row["reason"], row["delta"], row["note"])
                 moves[row["order_id"] or row["consignment_id"]].append(move)
     return moves
 
@@ -126,10 +131,6 @@ def _lot(row: Json, units: str = "quantity", value: str = "value") -> Lot:
     return Lot(row[units], _cents(row[value]))
 
 
-def _correction(row: Json) -> Lot:
-    return Lot(0, _cents(row["correction_value"]))
-
-
 def _sum(lots: Iterable[Lot]) -> Lot:
     return sum(lots, Lot())
 
@@ -143,29 +144,51 @@ def _returns_of(sale: Json | None) -> list[Json]:
     return list(sale["returns"]) if sale else []
 
 
-def _check_ledger(stock: Json, goods: Goods) -> Iterator[Found]:
-    subject, held = f"{stock['product_id']} at {stock['location']}", Lot()
+def _check_ledger(stock: Json) -> Iterator[Found]:
+    subject, held = f"{stock['product_id']} at {stock['location']}", 0
     rows = sorted(stock["movements"], key=itemgetter("version"))
     for row in rows:
-        lot = _lot(row, "delta", "value_delta")
-        own = lot - _correction(row)
-        expected = (lot if lot.units >= 0 else -held.part(-lot.units)), Lot()
-        if lot.units < 0 and "purchase_order_id" in goods.documents.get(row["consignment_id"], {}):
-            # The supplier's credit leaves the stock, unless no unit stays or the stock is worth less.
-            left = held + own
-            expected = (own, Lot()) if left.units and left.cents >= 0 else (expected[0], expected[0] - own)
-        yield from _compare(
-            GoodsRule.AVERAGE, f"{subject}, version {row['version']}", (lot, _correction(row)), expected
-        )
-        held += lot
-        if held.units < 0 or held.cents < 0 or (held.cents and not held.units):
-            yield GoodsRule.LEDGER, subject, f"has {held} at version {row['version']}"
+        held += row["delta"]
+        if held < 0:
+            yield GoodsRule.LEDGER, subject, f"has {held} units at version {row['version']}"
     if [row["version"] for row in rows] != list(range(1, stock["version"] + 1)):
         yield GoodsRule.LEDGER, subject, f"its {len(rows)} movements are not the versions up to {stock['version']}"
-    yield from _compare(GoodsRule.LEDGER, subject, (_lot(stock), stock["reserved"]), (held, 0))
+    yield from _compare(GoodsRule.LEDGER, subject, (stock["quantity"], stock["reserved"]), (held, 0))
     lacking = -sum(row["delta"] for row in rows if row["reason"] not in SOLD_AHEAD)
     shown = stock["available"], stock.get("short", 0)
     yield from _compare(GoodsRule.LEDGER, subject, shown, (max(-lacking, 0), max(lacking, 0)))
+
+
+def _check_cost(product_id: str, counted: list[Lot], goods: Goods) -> Iterator[Found]:
+    """Within one day, the cost is the average of all lots that came. After midnight, it lies between their costs."""
+    stocks = [stock for stock in goods.stocks if stock["product_id"] == product_id]
+    orders = {key: one for key, one in goods.documents.items() if "purchase_order_id" in one}
+    rows = [row for stock in stocks for row in stock["movements"]]
+    lots = counted + [lot for order in orders.values() for lot in _items_of(order, product_id, "ARRIVAL")]
+    if len({row["created_at"][: len("2000-01-01")] for row in rows}) == 1:
+        lots = [_sum(lots)]
+    costs = [Fraction(lot.cents, lot.units) for lot in lots]
+    held = [_lot(stock) for stock in stocks if stock["value"] is not None]
+    if not _has_one_cost(held, costs):
+        yield GoodsRule.AVERAGE, product_id, f"the stocks have {held}, and {lots} came"
+    for row in rows:
+        is_at_cost = row["reason"] not in (*SOLD_AHEAD, "COUNTED") and row["consignment_id"] not in orders
+        moved = _lot(row, "delta", "value_delta")
+        if is_at_cost and row["value_delta"] is not None and not _has_one_cost([moved], costs):
+            yield GoodsRule.AVERAGE, product_id, f"version {row['version']} has moved {moved}, and {lots} came"
+
+
+def _has_one_cost(lots: list[Lot], costs: list[Fraction]) -> bool:
+    """Tell whether one cost in the range of these `costs` gives every lot its value, apart from rounding."""
+    lowest, highest = min(costs), max(costs)
+    for lot in lots:
+        if lot.units:
+            bounds = [(lot.cents + half) / lot.units for half in (-HALF_A_CENT, HALF_A_CENT)]
+            lowest = max(lowest, min(bounds))
+            highest = min(highest, max(bounds))
+        elif lot.cents:
+            return False
+    return lowest <= highest
 
 
 def _list_imported_lines(operations: Iterable[Operation]) -> Iterator[tuple[Json, list[Json]]]:
@@ -191,10 +214,8 @@ def _check_imports(goods: Goods, operations: Iterable[Operation]) -> Iterator[Fo
             )
         for product_id in product_ids:
             rows = stocks[product_id]["movements"] if product_id in stocks else []
-            counts = [
-                _lot(row, "delta", "value_delta") for row in rows if not row["order_id"] and row["reason"] != "SETTLED"
-            ]
-            yield from _compare(GoodsRule.IMPORTED, sku, counts, [_first_count(line["initial_quantity"], line["cost"])])
+            counts = [row["delta"] for row in rows if not row["order_id"] and row["reason"] != "SETTLED"]
+            yield from _compare(GoodsRule.IMPORTED, sku, counts, [line["initial_quantity"]])
 
 
 def _first_count(units: int, cost: str) -> Lot:
@@ -212,16 +233,13 @@ def _check_sale(
         own = [move for move in moves if move.product_id == product_id and move.reason != "RETURNED"]
         if selling.allows_short and own and own[0].reason == "FOUND":
             del own[0]
-        taken = Lot(item["quantity"], -own[0].lot.cents if own else 0)
+        taken = item["quantity"]
         expected = [Move(product_id, location, "FULFILLED", -taken)]
         if not is_sold:
             expected = [*expected, Move(product_id, location, "RELEASED", taken)] if own else []
         yield from _compare(GoodsRule.SOLD, order_id, own, expected)
         if number == 0:
-            returns = Counter[Move]()
-            for note, place in returned_at.items():
-                returns[Move(product_id, place, "RETURNED", taken.part(1), note)] += 1
-                taken -= taken.part(1)
+            returns = Counter(Move(product_id, place, "RETURNED", 1, note) for note, place in returned_at.items())
             found = Counter(move for move in moves if move.reason == "RETURNED")
             yield from _compare(GoodsRule.TAKEN_BACK, order_id, found, returns)
 
@@ -275,8 +293,8 @@ def _check_moves(document_id: str, document: Json, moves: list[Move]) -> Iterato
         is_at_source = step["action"] in ("DISPATCH", "RECALL")
         location = document.get("location") or document["from" if is_at_source else "to"]
         for item in step["items"] if step["action"] != "CLOSING" else ():
-            reason, lot = ("SENT", -_lot(item)) if step["action"] in OUTFLOWS else ("ARRIVED", _lot(item))
-            expected[Move(item["product_id"], location, reason, lot)] += lot != Lot()
+            reason, sign = ("SENT", -1) if step["action"] in OUTFLOWS else ("ARRIVED", 1)
+            expected[Move(item["product_id"], location, reason, sign * item["quantity"])] += bool(item["quantity"])
     yield from _compare(GoodsRule.MOVED, document_id, (Counter(moves), document["settled"]), (+expected, True))
 
 
@@ -285,16 +303,13 @@ def _items_of(document: Json, product_id: str, *actions: str) -> list[Lot]:
     return [_lot(item) for step in steps for item in step["items"] if item["product_id"] == product_id]
 
 
-def _check_transfer(transfer: Json, moves: list[Move]) -> Iterator[Found]:
-    """Compare the figures of each line with what has really left and reached the stocks."""
+def _check_transfer(transfer: Json) -> Iterator[Found]:
+    """Compare the figures of each line with its steps."""
     for line in transfer["items"]:
         product_id = line["product_id"]
-        subject, own = (
-            f"{transfer['transfer_id']}, {product_id}",
-            [one for one in moves if one.product_id == product_id],
-        )
-        sent = -_sum(move.lot for move in own if move.reason == "SENT")
-        arrived = _sum(move.lot for move in own if move.reason == "ARRIVED")
+        subject = f"{transfer['transfer_id']}, {product_id}"
+        sent = _sum(_items_of(transfer, product_id, "DISPATCH"))
+        arrived = _sum(_items_of(transfer, product_id, "ARRIVAL", "RECALL"))
         left = sent
         for lot in _items_of(transfer, product_id, "ARRIVAL", "RECALL"):
             yield from _compare(GoodsRule.TRANSIT, subject, lot, left.part(min(lot.units, left.units)))
@@ -304,7 +319,7 @@ def _check_transfer(transfer: Json, moves: list[Move]) -> Iterator[Found]:
         yield from _compare(GoodsRule.TRANSIT, subject, shown, [sent, arrived, lost, in_transit])
 
 
-def _check_purchase(order: Json, operations: dict[str, Operation]) -> Iterator[Found]:
+def _check_purchase(order: Json, operations: dict[str, Operation], goods: Goods) -> Iterator[Found]:
     order_id = order["purchase_order_id"]
     ordered = {item["product_id"]: item for item in operations[order["note"]].request["items"]}
     for step in order["steps"]:
@@ -317,34 +332,46 @@ def _check_purchase(order: Json, operations: dict[str, Operation]) -> Iterator[F
         arrived, returned = (_sum(_items_of(order, line["product_id"], action)) for action in ("ARRIVAL", "RETURN"))
         shown = [_lot(line, name, f"{name}_value") for name in ("arrived", "returned")]
         yield from _compare(GoodsRule.BOUGHT, order_id, shown, [arrived, returned])
+        rows = (row for one in goods.stocks if one["product_id"] == line["product_id"] for row in one["movements"])
+        came = [row for row in rows if row["consignment_id"] == order_id and row["reason"] == "ARRIVED"]
+        if all(row["value_delta"] is not None for row in came):
+            yield from _compare(
+                GoodsRule.BOUGHT, order_id, sum(_cents(row["value_delta"]) for row in came), arrived.cents
+            )
         if not returned.units <= arrived.units <= ordered[line["product_id"]]["quantity"]:
             yield GoodsRule.BOUGHT, order_id, f"{arrived} arrived and {returned} went back of {line['quantity']} units"
 
 
-def _check_chain(history: History, moves: dict[str | None, list[Move]]) -> Iterator[Found]:
-    """Add up each product over all locations. Only the cost of the completed sales comes from the movements."""
-    goods = history.final.goods
-    found, expected = defaultdict[str, Lot](Lot), defaultdict[str, Lot](Lot)
+def _list_first_counts(history: History) -> dict[str, list[Lot]]:
+    """Return by product what each of its stocks began with."""
+    goods, counted = history.final.goods, defaultdict[str, list[Lot]](list)
     lines = {line["sku"]: line for line, _ in _list_imported_lines(history.operations)}
     for product in goods.imported:
         line = lines[product["sku"].lower()]
-        expected[product["product_id"]] = _first_count(line["initial_quantity"], line["cost"])
+        counted[product["product_id"]] = [_first_count(line["initial_quantity"], line["cost"])]
     for stock in goods.stocks:
-        found[stock["product_id"]] += _lot(stock) - _sum(map(_correction, stock["movements"]))
-        found[stock["product_id"]] -= _sum(
-            _lot(row, "delta", "value_delta") for row in stock["movements"] if row["reason"] in SOLD_AHEAD
-        )
         if first_count := goods.first_counts.get(stock["product_id"]):
-            expected[stock["product_id"]] += _first_count(*first_count)
+            counted[stock["product_id"]].append(_first_count(*first_count))
+    return counted
+
+
+def _check_chain(
+    history: History, moves: dict[str | None, list[Move]], counted: dict[str, list[Lot]]
+) -> Iterator[Found]:
+    """Add up the units of each product over all locations."""
+    goods, found = history.final.goods, Counter[str]()
+    expected = Counter({product_id: _sum(lots).units for product_id, lots in counted.items()})
+    for stock in goods.stocks:
+        sold_ahead = sum(row["delta"] for row in stock["movements"] if row["reason"] in SOLD_AHEAD)
+        found[stock["product_id"]] += stock["quantity"] - sold_ahead
     for document in goods.documents.values():
         for line in document["items"]:
-            lots = {name: _lot(line, name, f"{name}_value") for name in line if f"{name}_value" in line}
             if "transfer_id" in document:
-                found[line["product_id"]] += lots["in_transit"] + lots["lost"]
+                found[line["product_id"]] += line["in_transit"] + line["lost"]
             else:
-                expected[line["product_id"]] += lots["arrived"] - lots["returned"]
+                expected[line["product_id"]] += line["arrived"] - line["returned"]
     for order_id, sale in history.final.books.sales.items():
         for move in moves[order_id] if sale["status"] != "REJECTED" else ():
-            expected[move.product_id] += Lot() if move.reason in SOLD_AHEAD else move.lot
-    for product_id in found | expected:
+            expected[move.product_id] += 0 if move.reason in SOLD_AHEAD else move.units
+    for product_id in found.keys() | expected.keys():
         yield from _compare(GoodsRule.CHAIN, product_id, found[product_id], expected[product_id])

@@ -33,7 +33,7 @@ def check_the_books():
     first_sale = min(order.head.created_at for page in scanned_rows.scan_orders() for order in page.items).date()
     for start in (today, first_sale):
         with context.deadline(120):
-            figures, rest = roll_forward.sum_stocks(DayRange(start, today, UTC), None, None, by_event=True)
+            figures, rest = roll_forward.sum_stocks(DayRange(start, today, UTC), None, None)
         assert rest is None
         assert figures.amounts["opening"] >= figures.amounts["closing"] > 0
         assert not any(figures.amounts[name] for name in ("surpluses", "sold_ahead", "losses", "revaluations"))

@@ -68,11 +68,10 @@ def quote_without_discounts(planted):
         money.leave_refunds_out_of_the_journal,
         goods.never_restock,
         goods.restock_where_it_was_sold,
-        goods.round_the_average_down,
+        goods.halve_the_average,
         goods.never_put_back,
         goods.repeat_a_step,
         goods.receive_twice,
-        goods.lose_a_cent_in_transit,
         goods.forget_the_freight,
     ],
 )

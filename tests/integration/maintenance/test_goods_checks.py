@@ -39,10 +39,6 @@ def movement(found, reason):
     return next(row for stock in found.stocks for row in stock["movements"] if row["reason"] == reason)
 
 
-def corrected_movement(found):
-    return next(row for stock in found.stocks for row in stock["movements"] if row["correction_value"])
-
-
 def transfer(found):
     return next(one for one in found.documents.values() if "transfer_id" in one)
 
@@ -51,31 +47,35 @@ def purchase(found):
     return next(one for one in found.documents.values() if "purchase_order_id" in one)
 
 
-def add_a_cent(row, name):
-    row[name] = str(Decimal(row[name]) + Decimal("0.01"))
+def delivery(found):
+    rows = (row for stock in found.stocks for row in stock["movements"] if row["reason"] == "ARRIVED")
+    return next(row for row in rows if row["consignment_id"] == purchase(found)["purchase_order_id"])
+
+
+def add(row, name, amount="0.01"):
+    row[name] = str(Decimal(row[name]) + Decimal(amount))
 
 
 FAULTS = [
-    (lambda found: add_a_cent(found.stocks[0], "value"), GoodsRule.LEDGER),
+    (lambda found: found.stocks[0]["movements"].pop(), GoodsRule.LEDGER),
     (lambda found: next(one for one in found.stocks if one["short"]).update(short=0), GoodsRule.LEDGER),
     (lambda found: found.stocks[0].update(reserved=1), GoodsRule.LEDGER),
-    (lambda found: add_a_cent(movement(found, "FULFILLED"), "value_delta"), GoodsRule.AVERAGE),
-    (lambda found: add_a_cent(corrected_movement(found), "value_delta"), GoodsRule.AVERAGE),
-    (lambda found: movement(found, "FULFILLED").update(correction_value="0.01"), GoodsRule.AVERAGE),
+    (lambda found: add(found.stocks[0], "value", "1.00"), GoodsRule.AVERAGE),
+    (lambda found: movement(found, "FULFILLED").update(value_delta="0.00"), GoodsRule.AVERAGE),
     (lambda found: found.imported.pop(), GoodsRule.IMPORTED),
     (lambda found: found.imported.append(found.imported[0]), GoodsRule.IMPORTED),
     (lambda found: found.stocks.pop(), GoodsRule.IMPORTED),
-    (lambda found: add_a_cent(movement(found, "RELEASED"), "value_delta"), GoodsRule.SOLD),
     (lambda found: movement(found, "RELEASED").update(delta=0, value_delta="0.00"), GoodsRule.SOLD),
     (lambda found: found.tills.update(dict.fromkeys(found.tills, "main")), GoodsRule.SOLD),
-    (lambda found: add_a_cent(movement(found, "RETURNED"), "value_delta"), GoodsRule.TAKEN_BACK),
+    (lambda found: movement(found, "RETURNED").update(delta=2), GoodsRule.TAKEN_BACK),
     (lambda found: found.documents.pop(transfer(found)["transfer_id"]), GoodsRule.STEPS),
     (lambda found: purchase(found)["steps"].append(purchase(found)["steps"][-1]), GoodsRule.STEPS),
     (lambda found: movement(found, "ARRIVED").update(delta=99), GoodsRule.MOVED),
     (lambda found: transfer(found).update(settled=False), GoodsRule.MOVED),
-    (lambda found: add_a_cent(transfer(found)["items"][0], "lost_value"), GoodsRule.TRANSIT),
+    (lambda found: add(transfer(found)["items"][0], "lost_value"), GoodsRule.TRANSIT),
     (lambda found: transfer(found)["items"][0].update(in_transit=1), GoodsRule.TRANSIT),
-    (lambda found: add_a_cent(purchase(found)["steps"][1]["items"][0], "value"), GoodsRule.BOUGHT),
+    (lambda found: add(purchase(found)["steps"][1]["items"][0], "value"), GoodsRule.BOUGHT),
+    (lambda found: add(delivery(found), "value_delta"), GoodsRule.BOUGHT),
     (lambda found: found.stocks[1].update(quantity=found.stocks[1]["quantity"] + 1), GoodsRule.CHAIN),
 ]
 

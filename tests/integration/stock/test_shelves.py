@@ -59,3 +59,12 @@ def test_the_undo_of_a_count_does_not_bring_back_units_that_have_left_before_it(
     assert staff.post("/sales", **staff.basket(staff.item(3)), sold_at=sold_at) if is_sale else correct()
     assert not undo()
     assert staff.read_stock()["available"] == 1
+
+
+def test_the_undo_of_a_count_lets_the_units_that_it_has_found_be_missing_again(staff):
+    staff.receive_by_hand(9)
+    correct = staff.receive_a_purchase(5)
+    assert staff.run_batch("counts", quantity=10)
+    assert staff.run_batch("counts", quantity=30)()
+    assert correct()
+    assert staff.read_stock()["available"] == 10

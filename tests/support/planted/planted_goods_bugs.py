@@ -15,7 +15,8 @@ from store_manager.services.batches import stock_lines
 from store_manager.services.documents import protocol
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.purchasing import purchases, transfers
-from store_manager.services.stock import consignment_moves, moving_average, reservations, rules
+from store_manager.services.stock import consignment_moves, reservations, unit_rules
+from store_manager.services.valuation import rules as valuation_rules
 
 CENT = Decimal("0.01")
 
@@ -58,19 +59,20 @@ def act_by_script(checkout, new_client):
     checkout.sell(client, main_till, 1, CASH, more=last_units, allow_short=True)
 
 
-def round_the_average_down(planted):
-    share_of = moving_average.share_of
-    planted.setattr(moving_average, "share_of", lambda value, *rest: max(share_of(value, *rest) - CENT, 0 * CENT))
+def halve_the_average(planted):
+    divide = valuation_rules.divide
+    planted.setattr(valuation_rules, "divide", lambda fine, units: divide(fine, 2 * units))
 
 
-def store_a_value_without_its_movement(planted):
-    with_value = rules.with_value
+def store_a_unit_without_its_movement(planted):
+    accept = unit_rules.accept
 
-    def forget_arrivals(before, decision):
-        valued = with_value(before, decision)
-        return replace(valued, value_delta=0 * CENT) if valued.operation.action is Action.RECEIVE else valued
+    def add_to_arrivals(balance, operation, **changes):
+        decision = accept(balance, operation, **changes)
+        on_hand = decision.after.on_hand + (operation.action is Action.RECEIVE)
+        return replace(decision, after=replace(decision.after, on_hand=on_hand))
 
-    planted.setattr(rules, "with_value", forget_arrivals)
+    planted.setattr(unit_rules, "accept", add_to_arrivals)
 
 
 def import_a_unit_less(planted):
@@ -113,8 +115,8 @@ def forget_the_freight(planted):
 
 
 BUGS = [
-    (store_a_value_without_its_movement, GoodsRule.LEDGER),
-    (round_the_average_down, GoodsRule.AVERAGE),
+    (store_a_unit_without_its_movement, GoodsRule.LEDGER),
+    (halve_the_average, GoodsRule.AVERAGE),
     (import_a_unit_less, GoodsRule.IMPORTED),
     (never_put_back, GoodsRule.SOLD),
     (never_put_back, GoodsRule.CHAIN),

@@ -1,10 +1,12 @@
 """The guard of the stock's books, and a stock keeper who does at random whatever has once made value leak.
 
-It predicts no value. It asks the store's reports, and requires that they agree with each other.
+It predicts no value. It asks the store's reports, and requires that they agree with each other and with simple laws.
 """
 
 from collections import Counter
 from datetime import timedelta
+from fractions import Fraction
+from math import inf
 from uuid import uuid4
 
 from store_manager import clocks
@@ -14,23 +16,37 @@ from tests.support.stateful.goods import LOCATIONS, MAIN
 from tests.support.waiting import until
 
 CHANGES = ("purchases", "supplier_returns", "transfers", "cost_of_sales", "losses", "surpluses", "revaluations")
+MAX_ODD_CENTS = 5
+"""A location's cost of sales takes what the rounding of its other lines leaves."""
 UNIT_COSTS = ("0.3333", "2.035", "17.00", "400.00")
 
 
+def judge_cost(holdings, lowest=0, highest=inf):
+    """Require that one cost, in cents between these bounds, gives each pair of units and an amount its value."""
+    for units, value in holdings:
+        assert units or not cents(value or 0), "no units have a value"
+        if units and value is not None:
+            lowest = max(lowest, (cents(value) - Fraction(1, 2)) / units)
+            highest = min(highest, (cents(value) + Fraction(1, 2)) / units)
+    assert lowest <= highest, f"no cost that was paid or named explains the values {holdings}"
+
+
 def judge(get, product_id, *, sku=None):
-    """Judge a product's books at each location. With its `sku`, no order is open, and the margins are judged too."""
+    """Judge a product's books at each location.
+
+    With its `sku`, the margins are judged too. Then the goods of every order must have left on the order's day.
+    """
     since = f"from={clocks.now() - timedelta(days=7):%F}&location=all"
     only = f"product_id={product_id}"
-    held = {
-        one["location"]: cents(one["value"] or 0) + cents(one["in_transit_value"] or 0)
-        for one in get(f"/stocks/reports/inventory?location=all&{only}")["stocks"]
-    }
+    stocks = get(f"/stocks/reports/inventory?location=all&{only}")["stocks"]
+    on_hand = [(one["quantity"], one["value"]) for one in stocks]
+    judge_cost(on_hand + [(one["in_transit"], one["in_transit_value"]) for one in stocks])
+    held = {one["location"]: cents(one["value"] or 0) + cents(one["in_transit_value"] or 0) for one in stocks}
     lost = {
         one["location"]: cents(one["value"] or 0)
         for one in get(f"/stocks/reports/write-offs?{since}&{only}")["write_offs"]
     }
     lines = {one["location"]: one for one in get(f"/stocks/reports/roll-forward/stocks?{since}&{only}")["stocks"]}
-    assert all(value >= 0 for value in held.values()), "a stock is worth less than nothing"
     total = Counter()
     for location in LOCATIONS:
         line = {
@@ -44,8 +60,9 @@ def judge(get, product_id, *, sku=None):
     assert total["transfers"] == 0, "a transfer has changed the chain's value"
     if sku and not any(one["cost_of_sales_unknown_units"] for one in lines.values()):
         margins = [one for one in get(f"/orders/reports/margins?{since}")["margins"] if one["sku"] == sku]
-        explained = sum(cents(one["cost"]) + cents(one["written_off"]) for one in margins)
-        assert explained == -total["cost_of_sales"], "the margins do not explain the cost of sales"
+        price_differences = sum(cents(one["price_differences"]) for one in lines.values())
+        unexplained = total["cost_of_sales"] - price_differences + sum(cents(one["cost"]) for one in margins)
+        assert abs(unexplained) <= MAX_ODD_CENTS * len(lines), "the margins do not explain the cost of sales"
     return total
 
 

@@ -1,7 +1,7 @@
-"""Stocks with their value, transfers and purchase orders in memory, for `model`. It imports nothing from the store."""
+"""Stocks, transfers and purchase orders in memory, for `model`. It imports nothing from the store."""
 
 from collections import Counter
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from fractions import Fraction
 
 from tests.support.stateful.amounts import cents, require, rounded, spread
@@ -17,42 +17,22 @@ class Lot:
     units: int = 0
     value: int = 0
 
-    def add(self, units, value):
+    def add(self, units, value=0):
         self.units, self.value = self.units + units, self.value + value
 
-    def take(self, units, exactly=None):
-        """Remove units and return their value: their share, or `exactly` that much if the rest stays possible."""
-        value = rounded(Fraction(self.value * units, self.units or 1))
-        if exactly is not None and units < self.units:
-            value = min(exactly, self.value)
-        self.add(-units, -value)
-        return value
+    def share(self, units):
+        return rounded(Fraction(self.value * units, self.units or 1))
 
 
 @dataclass
-class Stock(Lot):
-    """The model replays no past. Once a value depends on one, it is not predicted, and only `books` judges it."""
+class Stock:
+    """The units of a product at a location. Only the laws of `books` judge their value."""
 
+    units: int = 0
     changes: list = field(default_factory=list)  # those that were not undone
-    missing: Lot = field(default_factory=Lot)  # written off, and may turn up
-    found: Lot = field(default_factory=Lot)  # a surplus that no count has confirmed
-    recounts: list = field(
-        default_factory=list
-    )  # the latest changes of `missing` and `found`: the lot, sign and change
+    missing: int = 0  # written off, and may turn up
     sold_ahead: int = 0
-    counts: int = 0
     moves: int = 0
-    is_value_predicted: bool = True
-
-    def add(self, units, value):
-        if units > 0 and not self.units:
-            self.confirm_surplus()
-        super().add(units, value)
-        self.moves += 1
-
-    def confirm_surplus(self):
-        """A stock that was revalued or empty no longer has the value that its surplus brought."""
-        self.found.take(self.found.units)
 
     @property
     def standing_counts(self):
@@ -62,91 +42,35 @@ class Stock(Lot):
     def was_counted_after(self, moves):
         return any(one.moves > moves for one in self.standing_counts)
 
-    def change(self, delta, value=None):
-        """Add or remove units, and return the value that moved. Without a `value` they move at the average."""
-        if delta < 0:
-            return self.take(-delta, value)
-        if value is None:
-            value = rounded(Fraction(delta * self.value, self.units or 1))
-            self.is_value_predicted &= bool(self.units or not delta)
-        self.add(delta, value)
-        return value
+    def move(self, delta):
+        """Add or remove units. Those that leave although they are not on hand are sold ahead."""
+        self.sold_ahead += max(-delta - self.units, 0)
+        self.units = max(self.units + delta, 0)
+        self.moves += 1
 
-    def take_recounts_back(self, delta):
-        """Reverse the latest recounts by up to `delta` units. Return the other units, and the value that moved."""
-        moved = 0
-        for lot, sign, change in self.recounts[::-1]:
-            if sign * delta >= 0:
-                continue
-            value = change.take(units := min(abs(delta), change.units))
-            self.is_value_predicted &= self.change(-sign * units, value) == value
-            added = sign if lot is self.missing else -sign
-            lot.add(added * units, added * value)
-            delta, moved = delta + sign * units, moved + value
-            self.recounts.append((lot, -sign, Lot(units, value)))
-        return delta, moved
-
-    def confirm_recounts(self):
-        self.recounts = [one for one in self.recounts if one[1] < 0]
-
-    def note_recount(self, sign, *changes):
-        self.recounts += [(lot, sign, Lot(*change)) for lot, *change in changes]
-        self.recounts = [one for one in self.recounts if one[2].units][-10:]
-
-    def correct(self, delta, *, is_recount=False):
-        """Write units off, or find some: missing ones first, at the value that left. Return the value that moved.
-
-        A recount first takes back the latest recounts, and then a surplus, at the value that came.
-        """
-        is_surplus, agrees = bool(self.recounts) or (is_recount and (self.units or self.counts)), not delta
-        delta, moved = self.take_recounts_back(delta) if is_recount or delta > 0 else (delta, 0)
-        if delta < 0:
-            back = min(-delta, self.found.units) if is_recount else 0
-            came = replace(self.found).take(back)
-            left = self.take(back, came if came <= self.value else None) if back else 0
-            self.found.add(-back, -left)
-            self.is_value_predicted &= left == came
-            self.missing.add(-delta - back, value := self.take(-delta - back))
-            if is_recount:
-                self.note_recount(-1, (self.found, back, left), (self.missing, -delta - back, value))
-            else:
-                self.recounts.clear()
-            return moved + left + value
-        back = min(delta, self.missing.units)
-        value, surplus = self.change(back, self.missing.take(back)), self.change(delta - back)
-        self.found.add(*((delta - back, surplus) if is_surplus else (0, 0)))
-        self.note_recount(1, (self.missing, back, value), (self.found, delta - back, surplus))
-        if agrees:
-            self.confirm_recounts()
-        elif delta and not is_surplus:
-            self.recounts.clear()
-        return moved + value + surplus
-
-    def find_for(self, units):
-        """Let units leave although some are not on hand. These are sold ahead."""
-        if (lacking := units - self.units) > 0:
-            self.change(lacking)
-            self.sold_ahead += lacking
-            self.confirm_recounts()
+    def correct(self, delta):
+        """Write units off, or find some: the missing ones first."""
+        self.missing = max(self.missing - delta, 0)
+        self.move(delta)
 
     def settle(self):
         """Take the units that were sold ahead off those on hand."""
-        if sold := min(self.sold_ahead, self.units):
-            self.sold_ahead -= sold
-            self.take(sold)
-            self.is_value_predicted = False
+        sold = min(self.sold_ahead, self.units)
+        self.sold_ahead -= sold
+        self.units -= sold
 
-    def deliver(self, units, value):
-        """Add a delivery, less its units that were sold ahead."""
-        self.add(units, value)
-        self.recounts.clear()
+    def receive(self, units):
+        """Add a delivery or a return, less its units that were sold ahead."""
+        self.move(units)
         self.settle()
-        return value
 
 
 @dataclass
 class Document:
-    """A transfer or a purchase order. `sums` has a lot for each name, such as `arrived`, and each product."""
+    """A transfer or a purchase order. `sums` has a lot for each name, such as `arrived`, and each product.
+
+    A lot's value is what a supplier has charged or credited.
+    """
 
     location: str
     ordered: Counter
@@ -164,14 +88,15 @@ class Document:
 @dataclass(kw_only=True)
 class Transfer(Document):
     source: str
+    is_value_predicted = False
     SHOWN = ("sent", "arrived", "recalled", "lost", "in_transit")
 
     def dispatch(self, shop, body):
         super().dispatch(shop, body)
         for product_id, units in self.ordered.items():
-            value = shop.send_away(product_id, self.source, units)
+            shop.send_away(product_id, self.source, units)
             for name in ("sent", "in_transit"):
-                self.lot(name, product_id).add(units, value)
+                self.lot(name, product_id).add(units)
 
     def receive(self, shop, body):
         left = "lost" if any(self.lot("lost", product_id).units for product_id in self.ordered) else "in_transit"
@@ -179,10 +104,10 @@ class Transfer(Document):
         location = body.get("location", self.location)
         for product_id, units in units_of(body["items"]).items():
             require(units <= self.lot(left, product_id).units, TOO_MANY)
-            value = self.lot(left, product_id).take(units)
-            shop.stock(product_id, location).deliver(units, value)
+            self.lot(left, product_id).add(-units)
+            shop.stock(product_id, location).receive(units)
             for name in ("arrived", "recalled") if location == self.source else ("arrived",):
-                self.lot(name, product_id).add(units, value)
+                self.lot(name, product_id).add(units)
         if not any(self.lot("in_transit", product_id).units for product_id in self.ordered):
             self.status = "CLOSED"
 
@@ -190,7 +115,8 @@ class Transfer(Document):
         self.status = "CLOSED"
         for product_id in self.ordered:
             left = self.lot("in_transit", product_id)
-            self.lot("lost", product_id).add(left.units, left.take(left.units))
+            self.lot("lost", product_id).add(left.units)
+            left.add(-left.units)
 
 
 @dataclass(kw_only=True)
@@ -198,9 +124,8 @@ class Purchase(Document):
     unit_cost: str
     was_closed: bool = False  # by a person, not by its last unit
     was_given_up: bool = False  # as a draft
-    came: dict = field(default_factory=dict)  # by product, for each arrival: what came, what stays, and the freight
+    is_value_predicted: bool = True  # until a correction shares the freight again
     last_moves: dict = field(default_factory=dict)  # by product, those of its stock at its latest arrival
-    moves: dict = field(default_factory=dict)  # by product, those of its stock at its first arrival
     settled: Counter = field(default_factory=Counter)  # of a shortage, by product and the moves of its stock
     SHOWN = ("arrived", "returned")
 
@@ -214,11 +139,11 @@ class Purchase(Document):
             arrived = self.lot("arrived", product_id)
             require(body.get("allow_more") or units <= self.outstanding(product_id), TOO_MANY)
             arrived.add(units, value + freight)
-            self.came.setdefault(product_id, []).append((Lot(units, value), Lot(units, value), freight))
+            shop.products[product_id].name_cost(self.unit_cost)
+            shop.products[product_id].freight += cents(body.get("freight", 0))
             stock = shop.stock(product_id, self.location)
             self.settled[product_id, stock.moves] += min(units, shop.short(product_id, self.location))
-            stock.deliver(units, value + freight)
-            self.moves.setdefault(product_id, stock.moves)
+            stock.receive(units)
             self.last_moves[product_id] = stock.moves
         if not any(map(self.outstanding, self.ordered)):
             self.status = "CLOSED"
@@ -231,7 +156,7 @@ class Purchase(Document):
         return Lot(arrived.units - returned.units, arrived.value - returned.value)
 
     def cost_of(self, key, units):
-        return (self.kept(key) if self.kept(key).value >= 0 else replace(self.lot("arrived", key))).take(units)
+        return (self.kept(key) if self.kept(key).value >= 0 else self.lot("arrived", key)).share(units)
 
     def leaving(self, shop, body, found=lambda _: 0):
         require(self.status != "DRAFT", STATE_CONFLICT)
@@ -248,16 +173,15 @@ class Purchase(Document):
         back = self.leaving(shop, body)
         require(not (body.get("replace") and self.was_closed), STATE_CONFLICT)
         for key, units in back:
-            stock, value = shop.stock(key, self.location), self.cost_of(key, units)
-            stock.take(units, value if value <= stock.value else None)
-            self.lot("returned", key).add(units, value)
-            self.lot("replaced", key).add(units if body.get("replace") else 0, 0)
+            shop.stock(key, self.location).move(-units)
+            self.lot("returned", key).add(units, self.cost_of(key, units))
+            self.lot("replaced", key).add(units if body.get("replace") else 0)
         self.reopen()
 
     def correct(self, shop, body):
         def written_off(key):
             stock = shop.stock(key, self.location)
-            return stock.missing.units if stock.was_counted_after(self.last_moves[key]) else 0
+            return stock.missing if stock.was_counted_after(self.last_moves[key]) else 0
 
         def returnable(key):
             stock = shop.stock(key, self.location)
@@ -265,21 +189,14 @@ class Purchase(Document):
             return written_off(key) or max(sum(self.settled[at] for at in standing), 0)
 
         for key, units in self.leaving(shop, body, returnable):
-            left, value, kept = units, 0, self.kept(key)
-            for came, lot, freight in reversed(self.came[key]):
-                if taken := min(left, lot.units):
-                    part = lot.value - replace(came).take(lot.units - taken)
-                    lot.add(-taken, -part)
-                    left, value = left - taken, value + part + (0 if lot.units else freight)
-            self.lot("arrived", key).add(-units, -(kept.value if units == kept.units else min(value, kept.value)))
+            self.lot("arrived", key).add(-units)
             stock, short = shop.stock(key, self.location), shop.short(key, self.location)
             if written_off(key):
                 stock.standing_counts[-1].is_relied_on = True
             stock.correct(min(units, written_off(key)))
-            stock.find_for(units)
-            stock.take(units)
-            stock.is_value_predicted = False
+            stock.move(-units)
             self.settled[key, stock.moves] -= shop.short(key, self.location) - short
+        self.is_value_predicted = False
         self.reopen()
 
     def add_freight(self, shop, body):
@@ -288,17 +205,14 @@ class Purchase(Document):
         costs = [self.cost_of(key, units) for key, units in kept.items()]
         weights = costs if any(costs) else [Fraction(kept[key], shop.products[key].price_per) for key in kept]
         for key, share in zip(kept, spread(cents(body["freight"]), weights), strict=True):
-            if share:
-                stock = shop.stock(key, self.location)
-                self.lot("arrived", key).add(0, share)
-                stock.is_value_predicted &= stock.moves == self.moves[key]
-                stock.add(0, share)
+            self.lot("arrived", key).add(0, share)
+            shop.products[key].freight += cents(body["freight"])
 
     def correct_costs(self, shop, body):
-        for key in (item["product_id"] for item in body["items"]):
-            require(any(lot.units for _, lot, _ in self.came.get(key, ())), STATE_CONFLICT)
-        for key in self.ordered:  # they share the freight again
-            shop.stock(key, self.location).is_value_predicted = False
+        for item in body["items"]:
+            require(self.lot("arrived", item["product_id"]).units, STATE_CONFLICT)
+            shop.products[item["product_id"]].name_cost(item["unit_cost"])
+        self.is_value_predicted = False
 
     def close(self, _shop, _body):
         self.was_given_up |= self.status == "DRAFT"

@@ -1,9 +1,9 @@
 """Sends random requests of two callers to the store and to the model, and compares the two after each one."""
 
+import itertools
 from collections import Counter
 from contextlib import ExitStack
 from copy import deepcopy
-from dataclasses import astuple
 from datetime import timedelta
 from fractions import Fraction
 from importlib import import_module
@@ -29,7 +29,7 @@ from tests.support.shop.owners import made, sign_in
 from tests.support.shop.tills import configured_shop
 from tests.support.stateful import books
 from tests.support.stateful.amounts import RefusedError, cents
-from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
+from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Purchase, Stock, Transfer
 from tests.support.stateful.model import ACCOUNT, CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
 
 PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01", "0.00")
@@ -145,6 +145,7 @@ class StoreMachine(RuleBasedStateMachine):
         self.callers, self.results, self.is_quick = callers, results, is_quick
         self.order_ids, self.batch_ids, self.document_paths, self.keyed_requests = [], [], [], []
         self.offsets, self.skus, self.judged = Random(0), {}, {}
+        self.shown_documents = {}
         self.cleanup, self.is_between_steps = ExitStack(), False
 
     @initialize(data=st.data())
@@ -164,7 +165,8 @@ class StoreMachine(RuleBasedStateMachine):
             product.prices = {location: cents(price) for location, price in prices.items()}
             for location, units in ((MAIN, 20), (NORTH, 12)):
                 made(post(f"/stocks?location={location}", json={"product_id": product_id, "quantity": units}))
-                product.count_first(location, units, cost)
+                product.stocks[location] = Stock(units)
+            product.name_cost(cost)
         base_id = next(iter(products))
         pack = {"sku": uuid4().hex, "name": "Two pens", "price": "5.55", "pack_of": base_id, "pack_units": 2}
         pack_id = made(post("/products", json=pack))["product_id"]
@@ -258,7 +260,7 @@ class StoreMachine(RuleBasedStateMachine):
         return planted.call_args.args[0]
 
     def interrupt_sale(self, caller, request):
-        """Let the same sale die before its decision. Recovery must give back its units, their value and its debits."""
+        """Let the same sale die before its decision. Recovery must give back its units and its debits."""
         order = self.crash(caller, request | {"headers": {}}, order_rows, "complete_sale")
         crash_recovery.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
 
@@ -286,20 +288,13 @@ class StoreMachine(RuleBasedStateMachine):
 
     def compare_document(self, number, shown):
         document = self.model.documents[number]
-        found = {
-            (name, line["product_id"]): self.compared(line["product_id"], line[name], cents(line[f"{name}_value"]))
-            for line in shown["items"]
-            for name in document.SHOWN
-        }
-        expected = {
-            (name, key): self.compared(key, *astuple(document.lot(name, key)))
-            for key in document.ordered
-            for name in document.SHOWN
-        }
-        assert (shown["status"], found) == (document.status, expected)
-
-    def compared(self, product_id, units, value):
-        return Lot(units, value if self.model.products[product_id].is_value_predicted else None)
+        self.shown_documents[self.document_paths[number]] = shown
+        assert shown["status"] == document.status
+        assert {line["product_id"] for line in shown["items"]} == document.ordered.keys()
+        for line, name in itertools.product(shown["items"], document.SHOWN):
+            lot = document.lot(name, line["product_id"])
+            assert line[name] == lot.units, name
+            assert not document.is_value_predicted or cents(line[f"{name}_value"]) == lot.value, name
 
     def send_for_order(self, number, method, suffix, body, predict):
         path = f"/orders/{self.order_ids[number]}"
@@ -336,21 +331,11 @@ class StoreMachine(RuleBasedStateMachine):
         for product_id in model.stocked:
             product = model.products[product_id]
             stocks = self.get(f"/stocks/{product_id}/locations")["stocks"]
-            assert {
-                one["location"]: (
-                    one["available"],
-                    one["short"],
-                    self.compared(product_id, one["quantity"], cents(one["value"])),
-                )
-                for one in stocks
-            } == {
-                location: (
-                    model.available(product_id, location),
-                    model.short(product_id, location),
-                    self.compared(product_id, stock.units, stock.value),
-                )
+            assert {one["location"]: (one["available"], one["short"], one["quantity"]) for one in stocks} == {
+                location: (model.available(product_id, location), model.short(product_id, location), stock.units)
                 for location, stock in product.stocks.items()
             }
+            books.judge_cost([(one["quantity"], one["value"]) for one in stocks], *product.cost_range)
             if not self.is_quick:
                 self.judge_books(product_id, stocks)
         for account, name in ((GIFT_CARD, {"code": self.card["code"]}), (CREDIT, {"user_id": self.user_id})):
@@ -368,15 +353,20 @@ class StoreMachine(RuleBasedStateMachine):
     def judge_books(self, product_id, stocks):
         """Judge a product's books if its stocks or its documents have changed. The margins count open orders too."""
         state = stocks, [one.status for one in self.model.documents if product_id in one.ordered]
-        if self.judged.get(product_id) != state:
-            self.judged[product_id] = state
-            books.judge(
-                self.get,
-                product_id,
-                sku=None
-                if any(one["reserved"] or one["short"] > one["sold_ahead"] for one in stocks)
-                else self.skus[product_id],
-            )
+        if self.judged.get(product_id) == state:
+            return
+        self.judged[product_id] = state
+        has_open_orders = any(one["reserved"] or one["short"] > one["sold_ahead"] for one in stocks)
+        is_past_midnight = clocks.system_time().date() > self.first_day + timedelta(days=1)
+        sku = None if has_open_orders or is_past_midnight else self.skus[product_id]
+        total = books.judge(self.get, product_id, sku=sku)
+        orders = [shown for shown in self.shown_documents.values() if "purchase_order_id" in shown]
+        bought = [line for order in orders for line in order["items"] if line["product_id"] == product_id]
+        changes = [one for stock in self.model.products[product_id].stocks.values() for one in stock.changes]
+        paid = sum(cents(line["arrived_value"]) for line in bought) + sum(change.paid for change in changes)
+        assert total["purchases"] == paid, "the purchases are not what was paid"
+        credit = sum(cents(line["returned_value"]) for line in bought)
+        assert total["supplier_returns"] == -credit, "the returns are not what the suppliers have credited"
 
     def read_accounts(self):
         accounts = Counter()
@@ -607,7 +597,7 @@ class StoreMachine(RuleBasedStateMachine):
     def revalue(self):
         key, location = self.pick(*self.model.stocked), self.pick(*LOCATIONS)
         path, body = f"/stocks/{key}/revaluations?location={location}", {"unit_cost": self.pick(*UNIT_COSTS)}
-        self.send("POST", path, body, lambda shop, _: shop.revalue(key, location, body))
+        self.send("POST", path, body, lambda shop, _: shop.revalue(key, body))
 
     def draft_and_dispatch(self, path, id_name, body, predict):
         self.document_paths.append(f"{path}/{self.send('POST', path, body, predict)[id_name]}")

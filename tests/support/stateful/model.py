@@ -6,12 +6,12 @@ that raises `RefusedError` may leave the model half changed, so the caller works
 
 from collections import Counter
 from copy import deepcopy
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from fractions import Fraction
 from itertools import takewhile
 
 from tests.support.stateful.amounts import cents, require, rounded, spread
-from tests.support.stateful.goods import MAIN, Lot, Purchase, Stock, Transfer, units_of
+from tests.support.stateful.goods import MAIN, Purchase, Transfer, units_of
 from tests.support.stateful.promotions import find_savings
 
 INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
@@ -30,14 +30,13 @@ class Change:
     after: int
     outcome: str
     taken_back: str | None = None
-    value: int = 0  # of the units that it moved
+    paid: int = 0
     delta: int = 0
-    turned_up: int = 0
+    missed: int = 0  # what it has added to the missing units
     moves: int = 0  # of its stock, once it was made
     is_relied_on: bool = False  # a count that stands in for a late sale or a corrected arrival
     settled: int = 0  # of a shortage
     replaced: int = 0  # the units that were sold ahead before a count
-    found: Lot = field(default_factory=Lot)  # what it has added to the surplus
 
 
 @dataclass
@@ -50,6 +49,8 @@ class Product:
     stocks: dict = field(default_factory=dict)
     pack_of: str | None = None  # a pack has no stocks
     pack_units: int = 1
+    costs: list = field(default_factory=list)  # each one that was named for a unit
+    freight: int = 0  # of all deliveries that it was a part of
 
     def charged(self, location):
         price = self.prices.get(location, self.price)
@@ -58,12 +59,13 @@ class Product:
     def value_at(self, unit_cost, units):
         return rounded(Fraction(unit_cost) * 100 * units / self.price_per)
 
-    def count_first(self, location, units, cost):
-        self.stocks[location] = Stock(units, self.value_at(cost, units), counts=1)
+    def name_cost(self, unit_cost):
+        self.costs.append(Fraction(unit_cost) * 100 / self.price_per)
 
     @property
-    def is_value_predicted(self):
-        return all(stock.is_value_predicted for stock in self.stocks.values())
+    def cost_range(self):
+        """The bounds of a unit's cost. What was paid is whole cents, and one unit may bear all the freight."""
+        return min(self.costs) - 1, max(self.costs) + 1 + self.freight
 
 
 @dataclass
@@ -125,8 +127,6 @@ class Order:
     status: str = "CONFIRMED"
     payments: list = field(default_factory=list)
     cash_paid_out: int = 0
-    handed_over: dict = field(default_factory=dict)  # by product, the lot that left in parts and has not come back
-    fulfilled: dict = field(default_factory=dict)  # what left at the end; a return uses it only if it must
 
     @property
     def total(self):
@@ -228,38 +228,32 @@ class Shop:
         before, after = stock.units, line["quantity"] if kind == "counts" else stock.units + line["delta"]
         if before - after > self.available(product_id, location):
             return Change(kind, product_id, before, before, "refused")
-        if not before:
-            stock.confirm_surplus()
-        delta, missing, found = after - before, stock.missing.units, replace(stock.found)
+        delta, missing = after - before, stock.missing
         short, replaced = self.short(product_id, location), stock.sold_ahead * (kind == "counts")
+        change = Change(kind, product_id, before, after, "changed" if delta or replaced else "unchanged", delta=delta)
         if "unit_cost" in line:
-            value = stock.deliver(delta, product.value_at(line["unit_cost"], delta))
+            product.name_cost(line["unit_cost"])
+            change.paid = product.value_at(line["unit_cost"], delta)
+            stock.move(delta)
         else:
-            value = stock.correct(delta, is_recount=line.get("reason", "FOUND") in ("FOUND", "CORRECTION"))
-        if kind == "counts":
-            stock.found = stock.found if delta else Lot()
-            if delta > 0 and (sold := min(stock.sold_ahead, stock.missing.units)):  # these had been missing
-                stock.missing.take(sold)
-                stock.recounts.clear()
-            stock.sold_ahead, stock.counts = 0, stock.counts + 1
+            stock.correct(delta)
+        stock.missing = max(stock.missing - replaced, 0)  # what was sold ahead had been missing
+        stock.sold_ahead -= replaced
         stock.settle()
-        outcome, turned_up = "changed" if delta or replaced else "unchanged", max(missing - stock.missing.units, 0)
-        stock.changes.append(
-            Change(kind, product_id, before, stock.units, outcome, None, value, delta, turned_up, stock.moves)
-        )
-        stock.changes[-1].found = Lot(stock.found.units - found.units, stock.found.value - found.value)
-        stock.changes[-1].settled, stock.changes[-1].replaced = short - self.short(product_id, location), replaced
-        return stock.changes[-1]
+        change.after = stock.units
+        change.missed = stock.missing - missing
+        change.moves = stock.moves
+        change.settled = short - self.short(product_id, location)
+        change.replaced = replaced
+        stock.changes.append(change)
+        return change
 
     def change_stock(self, kind, line, location):
         code = "COUNT_BELOW_RESERVED" if kind == "counts" else "STOCK_SHORT"
         require(self.change(kind, line, location).outcome != "refused", code)
 
-    def revalue(self, product_id, location, body):
-        stock = self.stock(product_id, location)
-        stock.add(0, self.products[product_id].value_at(body["unit_cost"], stock.units) - stock.value)
-        stock.recounts.clear()
-        stock.confirm_surplus()
+    def revalue(self, product_id, body):
+        self.products[product_id].name_cost(body["unit_cost"])
 
     def set_sale_price(self, product_id, body):
         self.products[product_id].sale_price = body["sale_price"] and cents(body["sale_price"])
@@ -293,19 +287,11 @@ class Shop:
             later, added = stock.changes[stock.changes.index(change) + 1 :], change.delta
             if any(one.kind == "counts" for one in later) or added > self.available(change.product_id) + change.settled:
                 return "refused"
-            stock.found.add(-min(change.found.units, stock.found.units), -change.found.value)
-            if added < 0:
-                stock.missing.take(
-                    min(change.found.units - added, stock.missing.units), change.value + change.found.value
-                )
-            elif change.turned_up or stock.moves > change.moves or change.after - change.before != added:
-                stock.is_value_predicted = False
-            stock.find_for(added)
-            stock.change(-added, change.value)
+            stock.missing = max(stock.missing - change.missed, 0)
+            stock.move(-added)
             stock.sold_ahead += change.replaced
             stock.settle()
             stock.changes.remove(change)
-            stock.recounts.clear()
         return "changed"
 
     # Transfers and purchases
@@ -318,9 +304,9 @@ class Shop:
         self.documents.append(Purchase(body["location"], units_of(items), unit_cost=items[0]["unit_cost"]))
 
     def send_away(self, product_id, location, units):
-        """Take available units out of a stock, and return their value."""
+        """Take available units out of a stock."""
         require(units <= self.available(product_id, location), "STOCK_SHORT")
-        return self.stock(product_id, location).take(units)
+        self.stock(product_id, location).move(-units)
 
     # Orders
 
@@ -397,7 +383,7 @@ class Shop:
 
     def hand_over(self, order, body):
         require(order.status == "PAID", CONFLICT)
-        left, lots = Counter(), order.handed_over if "items" in body else order.fulfilled
+        left = Counter()
         for line, units in _choose_units(order, body.get("items"), lambda line: line.waiting):
             line.handed_over += units
             left.update(dict([self.unpack(line.product_id, units)]))
@@ -406,8 +392,7 @@ class Shop:
         for product_id in left.keys() - {None}:
             units, stock = left[product_id], self.stock(product_id, order.location)
             require("allow_short" in body or units <= stock.units - served_first[product_id], "STOCK_SHORT")
-            stock.find_for(units)
-            lots.setdefault(product_id, Lot()).add(units, stock.take(units))
+            stock.move(-units)
         if not any(line.waiting for line in order.lines):
             order.status = "FULFILLED"
 
@@ -503,10 +488,7 @@ class Shop:
             for product_id, sold in self.stock_units_of(body["items"]).items():
                 stock = self.stock(product_id, order.location)
                 if stock.standing_counts:
-                    count = stock.standing_counts[0]
-                    count.is_relied_on = True
-                    is_loss_in_the_past = count.delta < 0 and not stock.recounts  # such as before a delivery
-                    stock.is_value_predicted &= not is_loss_in_the_past
+                    stock.standing_counts[0].is_relied_on = True
                     stock.correct(sold)
         self.require_stock(order, body)
         self.hand_over(order, {"allow_short": True})
@@ -613,14 +595,8 @@ class Shop:
         for line, units in _choose_units(order, [item], lambda line: line.handed_over - line.returned):
             line.returned += units
             amount += self._refund_units(line, units, chosen)
-        kept = order.handed_over.setdefault(product_id, Lot())
-        if quantity > kept.units:
-            rest = order.fulfilled.pop(product_id)
-            kept.add(rest.units, rest.value)
-        value = kept.take(quantity)
         if item["restock"]:
-            self.stock(product_id, location).add(quantity, value)
-            self.stock(product_id, location).settle()
+            self.stock(product_id, location).receive(quantity)
         return amount
 
     def take_back(self, order, body):
@@ -631,12 +607,7 @@ class Shop:
     def return_without_order(self, body):
         order = self.quote({"apply_promotions": True} | body)
         for product_id, units in self.stock_units_of(item for item in body["items"] if item["restock"]).items():
-            stock = self.stock(product_id, order.location)
-            stock.is_value_predicted &= len(body["items"]) == len(
-                self.stock_units_of(body["items"])
-            )  # each line is rounded
-            stock.change(units)
-            stock.settle()
+            self.stock(product_id, order.location).receive(units)
         for line in order.lines:
             self._book_return(line, line.payable, line.taxes)
         order.payments.append(Payment("payments:CARD", order.total))  # stands for the sale that the store never saw

@@ -24,7 +24,7 @@ from tests.support.plugins.times import Travel
 from tests.support.shop.locations import add_location
 from tests.support.shop.owners import sign_in
 from tests.support.stateful import books
-from tests.support.stateful.accountant import GAINS
+from tests.support.stateful.amounts import cents
 from tests.support.stateful.goods import LOCATIONS, NORTH
 from tests.support.stateful.shelves import SEVERAL_COSTS, Costs, Staff
 
@@ -40,8 +40,16 @@ COST_SOURCES = (
     Costs({}, (COST,)),
     SEVERAL_COSTS,
 )
-_INCOMING = ("opening_stock", "initial_stock", "purchases", "supplier_returns", "transfers", "revaluations", GAINS)
-_FLOWS = (*_INCOMING[1:], "revenue", "cost_of_sales", "losses", "surpluses", "result")
+_INCOMING = (
+    "opening_stock",
+    "initial_stock",
+    "purchases",
+    "supplier_returns",
+    "transfers",
+    "revaluations",
+    "surpluses",
+)
+_FLOWS = (*_INCOMING[1:], "revenue", "cost_of_sales", "losses", "result")
 _BALANCES = ("opening_stock", "closing_stock", "sold_ahead")
 
 
@@ -110,7 +118,7 @@ def play(story: Story, app: Flask, database: Database) -> Staff:
     with on(DAYS[-1]):
         _judge_months(staff)
         assert staff.get(f"/journal/period?from={DAYS[0]}&to={DAYS[-1]}&location=all")["revenues_agree"]
-        books.judge(staff.get, staff.key, sku=None if staff.accountant.has_reread_a_revaluation else staff.sku)
+        books.judge(staff.get, staff.key, sku=None if staff.has_handed_over_late else staff.sku)
         findings = StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(staff.key))
         assert findings == []
     return staff
@@ -128,25 +136,28 @@ def _take(step: Step, staff: Staff) -> None:
         _judge_page(staff, step.day, staff.shelf.location)
 
 
-def _read_page(staff: Staff, first: date, last: date, location: str) -> dict[str, Decimal]:
+def _read_page(staff: Staff, first: date, last: date, location: str) -> dict[str, int]:
     """Read the page without its comparison with the sales report, which is slow, and has no line of the accountant."""
     no_steps = dict.fromkeys((*revenue_steps.STEPS, *revenue_steps.NOTES), Decimal(0))
     with patch.object(sales, "sum_by_day", lambda _: []), patch.object(revenue_steps, "sum_orders", lambda _: no_steps):
         page = staff.get(f"/journal/period?from={first}&to={last}&location={location}")
-    amounts = {line: Decimal(page[line]) for line in (*_FLOWS, *_BALANCES) if line != GAINS}
-    return amounts | {GAINS: amounts["surpluses"] - amounts["losses"]}
+    return {line: cents(page[line]) for line in (*_FLOWS, *_BALANCES)}
 
 
-def _judge_page(staff: Staff, last: date, location: str) -> dict[str, Decimal]:
+def _judge_page(staff: Staff, last: date, location: str) -> dict[str, int]:
     """Compare the page from the story's first day with the accountant's, and return it."""
     page = _read_page(staff, DAYS[0], last, location)
     locations = LOCATIONS if location == "all" else (location,)
-    expected = staff.accountant.expect(locations, min(clocks.now(), datetime.combine(last, time.max)))
-    wrong = [f"{line} is {page[line]}, not {right}" for line, right in expected.items() if page[line] not in right]
+    wrong = []
+    for line, right in staff.accountant.expect(locations, last).items():
+        allowed = len(locations) * (books.MAX_ODD_CENTS if line == "cost_of_sales" else 1)
+        if abs(page[line] - right) >= allowed:
+            wrong.append(f"{line} is {page[line]} cents, not {float(right):.1f}")
     assert not wrong, f"at {location} until {last}: {'; '.join(wrong)}"
-    left = sum(page[line] for line in _INCOMING) - page["cost_of_sales"]
+    left = sum(page[line] for line in _INCOMING) - page["cost_of_sales"] - page["losses"]
     assert left == page["closing_stock"] - page["sold_ahead"], "the page does not lead to the closing stock"
-    assert page["result"] == page["revenue"] - page["cost_of_sales"] + page[GAINS] + page["revaluations"]
+    gains = page["surpluses"] - page["losses"] + page["revaluations"]
+    assert page["result"] == page["revenue"] - page["cost_of_sales"] + gains
     return page
 
 

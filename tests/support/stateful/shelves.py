@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from decimal import Decimal
+from fractions import Fraction
 from unittest.mock import patch
 from uuid import uuid4
 
@@ -20,10 +20,11 @@ from tests.support.crashes import CrashError
 from tests.support.shop.owners import made
 from tests.support.stateful import books
 from tests.support.stateful.accountant import Accountant, Event, Kind
+from tests.support.stateful.amounts import cents
 from tests.support.stateful.goods import LOCATIONS
 
 PACK_UNITS, TYPO = 2, 30
-PRICE, PACK_PRICE = Decimal("10.37"), Decimal("19.00")
+PRICE, PACK_PRICE = "10.37", "19.00"
 CARD = {"method": "CARD"}
 REFUSALS = ("STOCK_SHORT", "COUNT_BELOW_RESERVED")
 
@@ -58,6 +59,7 @@ class Promise:
     item: dict
     times: list
     """For each of its units, the number of the request that has promised it."""
+    placed_at: datetime
     is_paid: bool = False
 
 
@@ -86,9 +88,11 @@ class Staff:
         self.costs = costs
         self.accountant = Accountant()
         self.requests_sent = 0
-        self.key = self.post("/products", sku=self.sku, name=self.sku, price=str(PRICE))["product_id"]
+        self.has_handed_over_late = False
+        """Whether goods have left after the day of their order, whose cost the margins take."""
+        self.key = self.post("/products", sku=self.sku, name=self.sku, price=PRICE)["product_id"]
         pack = {"sku": f"{self.sku}-2", "name": "Two", "pack_of": self.key, "pack_units": PACK_UNITS}
-        self.pack_key = self.post("/products", **pack, price=str(PACK_PRICE))["product_id"]
+        self.pack_key = self.post("/products", **pack, price=PACK_PRICE)["product_id"]
         self.supplier_id = self.post("/suppliers", name=self.sku)["supplier_id"]
         self.shelves, self.sales = [Shelf(location) for location in LOCATIONS], []
         self.late_costs = []
@@ -112,24 +116,27 @@ class Staff:
     def tell(self, kind, units=0, *, at=None, cost=None, **more):
         """Tell the accountant what the store has just accepted. `at` is the time that the request has named."""
         moment = datetime.fromisoformat(at.removesuffix("Z")) if at else clocks.now()
-        costs = {moment: Decimal(cost)} if cost else {}
-        return self.accountant.hear(Event(kind, self.shelf.location, moment, clocks.now(), units, costs=costs, **more))
+        in_cents = cost and Fraction(cost) * 100
+        return self.accountant.hear(Event(kind, self.shelf.location, moment, units, cost=in_cents, **more))
 
-    def tell_sale(self, item, sign=1, *, at=None):
-        """Tell a sale, or with the `sign` -1 a return that is restocked."""
-        self.tell(Kind.SALE, -sign * self.units_of(item), at=at)
-        self.tell_payment(item, sign, at=at)
+    def tell_sale(self, item, *, at=None):
+        self.tell_payment(item, at=at)
+        return self.tell(Kind.SALE, -self.units_of(item), at=at)
+
+    def tell_return(self, item, sale):
+        self.tell_payment(item, -1)
+        self.tell(Kind.SALE, self.units_of(item), cause=sale)
 
     def tell_payment(self, item, sign=1, *, at=None):
         price = PACK_PRICE if item["product_id"] == self.pack_key else PRICE
-        self.tell(Kind.PAYMENT, at=at, revenue=sign * item["quantity"] * price)
+        self.tell(Kind.PAYMENT, at=at, revenue=sign * item["quantity"] * cents(price))
 
     def told_when_undone(self, event, undo):
         """Return a function that tries an undo, tells the accountant of its success, and returns whether it could."""
 
         def undo_and_tell():
             if is_undone := undo():
-                event.undone_at = clocks.now()
+                event.is_undone = True
             return is_undone
 
         return undo_and_tell
@@ -137,11 +144,11 @@ class Staff:
     def name_the_cost(self):
         if fields := self.costs.of_product:
             made(self.send("PATCH", f"/products/{self.key}", **fields))
-            self.accountant.product_costs[clocks.now()] = Decimal(fields.get("cost") or fields["purchase_cost"])
+            self.accountant.product_costs[clocks.now()] = Fraction(fields.get("cost") or fields["purchase_cost"]) * 100
 
     def name_the_last_day_of_set_up(self, day):
         made(self.send("PATCH", f"/locations/{self.shelf.location}", set_up_until=day and f"{day}"))
-        self.accountant.hear_last_day_of_set_up(self.shelf.location, day)
+        self.accountant.set_up_until[self.shelf.location] = day
 
     # Judgements
 
@@ -244,7 +251,7 @@ class Staff:
         def correct():
             cost = self.some_cost()
             self.post(f"{path}/costs", items=[{"product_id": self.key, "unit_cost": cost}])
-            event.costs[clocks.now()] = Decimal(cost)
+            event.cost = Fraction(cost) * 100
 
         self.late_costs.append(correct)
 
@@ -256,12 +263,12 @@ class Staff:
         path = f"/purchase-orders/{draft['purchase_order_id']}"
         self.post(f"{path}/dispatch")
         self.post(f"{path}/arrivals", items=items)
-        return path, self.tell(Kind.DELIVERY, units, cost=cost, is_ordered=True)
+        return path, self.tell(Kind.DELIVERY, units, cost=cost)
 
     def ring_up(self, item):
+        """Return the path of a sale, and what the accountant has heard of it."""
         sale = self.insist("sale", "POST", "/sales", fits=self.units_of(item) <= self.free, **self.basket(item))
-        self.tell_sale(item)
-        return f"/orders/{sale['order_id']}"
+        return f"/orders/{sale['order_id']}", self.tell_sale(item)
 
     # Random parts
 
@@ -315,10 +322,10 @@ class Staff:
             self.late_costs.pop(0)()
 
     def revalue(self):
-        if (units := self.read_stock()["quantity"]) > 0:
+        if self.read_stock()["quantity"] > 0:
             cost = self.some_cost()
             self.post(self.stock_path("/revaluations"), unit_cost=cost)
-            self.tell(Kind.REVALUATION, units, cost=cost)
+            self.tell(Kind.REVALUATION, cost=cost)
 
     def misplace(self):
         """Units vanish or turn up. Somebody corrects the stock later, or counts it."""
@@ -369,7 +376,7 @@ class Staff:
 
         def undo_late():
             was_miscounted = any(one.kind == "miscount" and one not in earlier for one in self.shelf.unbooked)
-            if not undo() or (kind == "delivery" and was_miscounted):  # the store believes the later count
+            if (kind == "delivery" and was_miscounted) or not undo():  # the store believes the later count
                 self.count()
 
         self.shelf.unbooked.append(Unbooked(-units, undo_late, kind))
@@ -396,8 +403,9 @@ class Staff:
             if self.shelf.booked < 1:
                 self.book_everything()
             path = self.stock_path("/adjustments")
-            self.insist("damage", "POST", path, fits=self.free >= 1, delta=-1, reason=self.pick("DAMAGED", "LOST"))
-            self.tell(Kind.WRITE_OFF, -1)
+            reason, kind = self.pick(("DAMAGED", Kind.DAMAGE), ("LOST", Kind.LOSS))
+            self.insist("damage", "POST", path, fits=self.free >= 1, delta=-1, reason=reason)
+            self.tell(kind, -1)
             self.shelf.units -= 1
 
     def transfer(self):
@@ -411,7 +419,7 @@ class Staff:
 
             def receive():
                 self.post(f"{path}/arrivals", items=items)
-                self.tell(Kind.ARRIVAL, units, dispatch=dispatch)
+                self.tell(Kind.ARRIVAL, units, cause=dispatch)
 
             source.units, other.units = source.units - units, other.units + units
             other.unbooked.append(Unbooked(units, receive))
@@ -420,7 +428,7 @@ class Staff:
 
     def sell(self):
         if item := self.some_item(self.shelf.units):
-            self.sales.append((self.ring_up(item), item))
+            self.sales.append((*self.ring_up(item), item))
             self.shelf.units -= self.units_of(item)
 
     def sell_offline(self):
@@ -436,11 +444,11 @@ class Staff:
 
     def mistype_a_sale(self):
         """Ring up units that never leave. A return corrects that."""
-        path = self.ring_up(item := self.item(TYPO))
+        path, sale = self.ring_up(item := self.item(TYPO))
 
         def take_back():
             self.post(f"{path}/returns", items=[item])
-            self.tell_sale(item, -1)
+            self.tell_return(item, sale)
             return True
 
         self.notice(-TYPO, take_back)
@@ -469,11 +477,9 @@ class Staff:
         is_typo = shelf.units <= offered or self.pick(0, 1)
         lacking = TYPO if is_typo else shelf.units - offered
         self.post(path, delta=lacking, reason="FOUND", for_sale=True)
-        announcement = self.tell(Kind.ANNOUNCEMENT, lacking)
         self.judge_units_for_sale(offered + lacking)
         if is_typo:
-            correct = self.told_when_undone(announcement, lambda: self.post(path, delta=-lacking, reason="CORRECTION"))
-            self.pick(self.count, correct)()
+            self.pick(self.count, lambda: self.post(path, delta=-lacking, reason="CORRECTION"))()
         else:
             self.post("/sales", **self.basket(self.item(shelf.units)))
             self.tell_sale(self.item(shelf.units))
@@ -485,19 +491,20 @@ class Staff:
 
     def take_back(self):
         if self.sales:
-            (path, item), restock = self.sales.pop(), self.pick(1, 2, 3) > 1
-            path, more = self.pick((f"{path}/returns", {}), ("/returns", CARD))
+            (path, sale, item), restock = self.sales.pop(), self.pick(1, 2, 3) > 1
+            path, more, sale = self.pick((f"{path}/returns", {}, sale), ("/returns", CARD, None))
             self.post(path, items=[item | {"restock": restock}], location=self.shelf.location, **more)
-            self.tell(Kind.SALE, self.units_of(item) * restock)
-            self.tell_payment(item, -1)
+            self.tell_return(item, sale)
+            if not restock:
+                self.tell(Kind.DAMAGE, -self.units_of(item))
             self.shelf.units += self.units_of(item) * restock
 
     def exchange(self):
         if self.sales and self.shelf.units:
-            path, item = self.sales.pop()
+            path, sale, item = self.sales.pop()
             basket = self.basket(self.item(self.units_of(item) + 1))
             self.insist("exchange", "POST", f"{path}/exchanges", fits=self.free >= 1, returned=[item], **basket)
-            self.tell_sale(item, -1)
+            self.tell_return(item, sale)
             self.tell_sale(*basket["items"])
             self.shelf.units -= 1
 
@@ -508,7 +515,7 @@ class Staff:
         body = {"items": [item], "location": self.shelf.location}
         order = self.insist("order", "POST", "/orders", fits=self.units_of(item) <= self.free, **body)
         self.shelf.promises.append(
-            Promise(f"/orders/{order['order_id']}", item, [self.requests_sent] * self.units_of(item))
+            Promise(f"/orders/{order['order_id']}", item, [self.requests_sent] * self.units_of(item), clocks.now())
         )
 
     def edit(self):
@@ -540,6 +547,7 @@ class Staff:
         body = {} if item == promise.item and self.pick(0, 1) else {"items": [item]}
         self.insist("handover", "POST", f"{promise.path}/fulfilment", fits=is_ready if shelf.is_known else None, **body)
         self.tell(Kind.SALE, -self.units_of(item))
+        self.has_handed_over_late |= promise.placed_at.date() < clocks.now().date()
         shelf.units -= self.units_of(item)
         promise.item = item | {"quantity": promise.item["quantity"] - item["quantity"]}
         del promise.times[: self.units_of(item)]
