@@ -29,7 +29,7 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
 
     monkeypatch.setattr(last_year, "compare", compare_slowly)
     page.fill("All reports", "Compare with last year")
-    page.see("Adding up the sales: 40%")
+    page.see("Adding up the figures: 40%")
     page.check("report-progress")
     is_ready.set()
     page.fill("Grouping", "By supplier")

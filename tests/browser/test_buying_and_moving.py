@@ -319,7 +319,11 @@ def test_a_delivery_with_a_cost_and_a_count_go_to_the_chosen_location(page, site
     page.see("1 count differs from the stock")
     page.click("Finish stocktake")
     page.see("1 count was recorded.")
-    assert [held(site, tea), held(site, tea, "north")] == [(10, "10.00"), (1, "2.50")]
+    # The shops share one cost: 10 at 1.00 and 4 at 2.50 are 20.00 for 14 units.
+    assert [held(site, tea), held(site, tea, "north")] == [(10, "14.29"), (1, "1.43")]
+    page.open(f"/office#/stock/{tea['product_id']}")
+    page.click("Revalue")
+    page.see("This applies to all locations")
 
 
 @pytest.mark.usefixtures("chain")

@@ -68,6 +68,10 @@ def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
     page.fill("All reports", "Taxes")
     assert f"${untaxed:,}" in page.row("Untaxed sales")
     page.check("report-untaxed")
+    page.fill("All reports", "Write-offs and losses")
+    assert page.row(product["name"]).endswith("1 $7.35")
+    page.open(f"/office#/stock/{product['product_id']}")
+    page.see("Returned damaged")
 
 
 def test_an_exemption_from_the_whole_hst_comes_with_a_warning(page):

@@ -2,13 +2,16 @@
 
 from datetime import timedelta
 
+import pytest
+
 from tests.support.browser.order_pages import save_file
 
 
-def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, site, seller, tmp_path, today, travel):
+@pytest.mark.usefixtures("after_set_up")
+def test_late_entries_are_on_the_accountants_page_and_a_sale_has_an_export(page, site, seller, tmp_path, today, travel):
     with travel.by(days=-3):
         product = site.product(10, cost="4.00", price="10.00")
-    seller.sell(product, 2)
+    seller.sell(product, 2, sold_at=f"{today - timedelta(days=1)}T09:00:00Z")
     line = {"product_id": product["product_id"], "quantity": 7, "counted_at": f"{today - timedelta(days=2)}T12:00:00Z"}
     site.post("/batches/counts", {"lines": [line]})
     page.open("/office#/reports/period")
@@ -41,14 +44,19 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
 
     page.open("/office?lang=en#/reports/journal")
     page.fill("Content", "Money and stock")
-    page.see("booked late")
+    page.see("booked late", "Stock losses")
     page.check("journal-late")
+    page.click("Save for an accounting program")
+    assert "Only late transactions" not in page.dialog()
+    page.click("Cancel")
+    page.fill("Content", "Money")
+    page.see_no("Stock losses")
     page.click("Save for an accounting program")
     page.fill("Program", "hledger")
     page.fill("Only late transactions since", f"{today - timedelta(days=1)}T12:00")
     page.check("journal-late-export")
     text = save_file(page, tmp_path, "Save the file", "late-*.journal").read_text()
-    assert ("expenses:stock_losses  12.00 CAD" in text, "revenues:sales" in text) == (True, False)
+    assert "revenues:sales  -20.00 CAD" in text
 
 
 def test_the_warning_about_goods_sold_ahead_leads_to_the_field_of_their_number(page, site):

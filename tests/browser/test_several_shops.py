@@ -219,6 +219,7 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     page.see("Value at cost $4,400.04 $1,100.01 per piece")
     page.click("Revalue")
     page.fill("Cost per piece", "9000")
+    page.see("at the end of today")
     page.check("revaluation")
     page.click("Save")
     page.see("Value at cost $36,000.00", "Revalued")
@@ -227,7 +228,7 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
 
     page.click("Reports")
     page.click("Write-offs and losses")
-    assert page.row(tea["name"]).endswith("1 $9,000.00")
+    assert page.row(tea["name"]).endswith("1 $1,100.01")  # the new cost holds from the end of the day
     page.check("report-losses")
     page.fill("All reports", "Stock on a date")
     page.see("3 $27,000.00")

@@ -214,6 +214,14 @@ function OneStock({ till, id }) {
 /** @param {number} count @param {(count: number) => string} units */
 const signed = (count, units) => (count > 0 ? "+" : "") + units(count);
 
+/** @param {Schema<"Movement">} movement */
+function nameReason({ reason, order_id }) {
+  if (reason === "DAMAGED" && order_id) {
+    return texts("stock")("damaged_return");
+  }
+  return hasText("counter", `reason_${reason}`) ? t(`reason_${reason}`) : reason;
+}
+
 /** @param {Schema<"Movement">[]} rows @param {(count: number) => string} units */
 const movementsTable = (rows, units) =>
   table({
@@ -222,8 +230,7 @@ const movementsTable = (rows, units) =>
     columns: [
       {
         title: t("reason"),
-        cell: ({ reason, note }) =>
-          [hasText("counter", `reason_${reason}`) ? t(`reason_${reason}`) : reason, note].filter(Boolean).join(" · "),
+        cell: (one) => [nameReason(one), one.note].filter(Boolean).join(" · "),
       },
       {
         title: t("when"),

@@ -52,7 +52,7 @@ const ageInDays = ({ created_at }, now) => (now - Date.parse(created_at ?? "")) 
 /** @param {Movement} movement */
 const unitsSoldBy = ({ reason, delta }) => (REASONS_OF_SALES.includes(reason) ? -delta : 0);
 
-/** Goods that come back damaged have no movement, so they still count as sold. @param {Movement} movement */
+/** Goods that come back damaged add no units, so they still count as sold. @param {Movement} movement */
 const unitsReturnedBy = ({ reason, delta, order_id }) => (reason === "RETURNED" && order_id ? delta : 0);
 
 /**

@@ -68,7 +68,7 @@ function drawLines(label, rows, scope, details) {
   const nameOf = ({ product_id, name, location }) =>
     location === currentLocation() ? h("a", { href: href("stock", product_id) }, name) : name;
   /** @param {Line} row */
-  const valueCell = ({ value, estimated }) => (value === null ? "–" : `${estimated ? "≈ " : ""}${money(value)}`);
+  const valueCell = ({ value }) => (value === null ? "–" : money(value));
   return [
     table({
       label,
@@ -80,7 +80,7 @@ function drawLines(label, rows, scope, details) {
       ],
     }),
     rows.length > MAX_ROWS && cutNote(MAX_ROWS),
-    rows.some((row) => row.estimated) && footnote(t("estimated")),
+    rows.some((row) => row.value === null) && footnote(t("value_unknown")),
   ];
 }
 

@@ -61,6 +61,22 @@ export function NumbersButton({ accounts, onDone }) {
 
 /** @param {Journal & { onClose: () => void }} props */
 function ExportDialog({ query, isProvisional, onClosed, onClose }) {
+  const notice =
+    isProvisional &&
+    h(
+      "div",
+      { class: "provisional-file stack" },
+      h(Notice, { kind: "warn" }, texts("period")("provisional_file")),
+      may("close_month") && h(CloseFirst, { lastDay: query.to, onClosed }),
+    );
+  return h(FileDialog, { path: "/journal/export", query, notice, hasLateAfter: !query.include, onClose });
+}
+
+/**
+ * Asks for the accounting program, and saves the file of an endpoint.
+ * @param {{ path: string, query: Record<string, unknown>, notice?: import("../../ui/preact.js").ComponentChildren, hasLateAfter?: boolean, onClose: () => void }} props
+ */
+export function FileDialog({ path, query, notice, hasLateAfter, onClose }) {
   const isMonthFirst = ["CAD", "USD"].includes(shop()?.currency ?? "");
   const form = useForm({ layout: "quickbooks", date_order: isMonthFirst ? "MDY" : "DMY" });
   const hasDateOrder = ["quickbooks", "sage"].includes(form.values.layout);
@@ -72,7 +88,7 @@ function ExportDialog({ query, isProvisional, onClosed, onClose }) {
       ...(hasDateOrder && { date_order }),
       ...(hasTaxRate && { tax_rate }),
     };
-    await downloadFile("/journal/export", { ...query, layout, ...options }).catch((error) => {
+    await downloadFile(path, { ...query, layout, ...options }).catch((error) => {
       // The period and the grouping are no fields of this form.
       const cause = error instanceof Refused && error.problem.errors?.[0];
       throw cause && !form.fields.has(cause.param) ? new Mistake(explainField(cause.message)) : error;
@@ -83,13 +99,7 @@ function ExportDialog({ query, isProvisional, onClosed, onClose }) {
   return h(
     Dialog,
     { title: t("export"), onClose },
-    isProvisional &&
-      h(
-        "div",
-        { class: "provisional-file stack" },
-        h(Notice, { kind: "warn" }, texts("period")("provisional_file")),
-        may("close_month") && h(CloseFirst, { lastDay: query.to, onClosed }),
-      ),
+    notice,
     h(
       Form,
       { form, submit: t("save"), onSubmit, onCancel: onClose },
@@ -103,7 +113,7 @@ function ExportDialog({ query, isProvisional, onClosed, onClose }) {
           options: orders,
         }),
       hasTaxRate && h(Field, { name: "tax_rate", label: t("tax_rate"), hint: t("tax_rate_hint"), maxLength: 50 }),
-      !query.include &&
+      hasLateAfter &&
         h(Field, { name: "late_after", label: t("late_after"), hint: t("late_after_hint"), kind: "datetime-local" }),
     ),
   );

@@ -4,10 +4,12 @@ import { taxName } from "../../shared/orders/details.js";
 import { call } from "../../ui/api.js";
 import { dayRange, money } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
 import { NumbersButton } from "./journal-file.js";
+import { MonthClosings, provisionalNotice } from "./month-closings.js";
 import { footnote, total, useCompared } from "./parts.js";
 import { contrastWith } from "./periods.js";
 
@@ -27,7 +29,7 @@ const SECTIONS = {
   balances: "debts gift_cards store_credit ?loyalty_points ?customer_deposits ?sold_ahead",
   steps:
     "sales_report_revenue ?imported_sales ?not_yet_paid ?placed_earlier ?refunded_later ?refunds_of_earlier_sales ?other_locations =revenue",
-  notes: "not_handed_over late_revenue late_stock",
+  notes: "not_handed_over late_revenue price_differences stock_corrections",
 };
 
 /** @param {Books} books @param {Books | undefined} before @param {string} lines @returns {Row[]} */
@@ -81,8 +83,19 @@ const isBlank = ({ revenue, gross_profit, result, closing_stock }) =>
 
 /** @param {ReportProps} props */
 export function Period(props) {
+  const [changes, setChanges] = useState(0);
+  const onChange = () => setChanges((count) => count + 1);
+  return [
+    may("list_month_closings") && h(MonthClosings, { lastDay: props.days.to, onChange }),
+    h(Figures, { key: changes, ...props }),
+  ];
+}
+
+/** @param {ReportProps} props */
+function Figures(props) {
   const read = (/** @type {Days} */ query) => call("GET", "/journal/period", { query, timeoutMs: 60_000 });
   return useCompared(props, read, (books, before, reload) => [
+    books.provisional && provisionalNotice(),
     keyFigures(
       [
         { name: "revenue", value: books.revenue, before: before?.revenue },

@@ -2,19 +2,22 @@
 
 import { call } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
-import { date, dateTime, money } from "../../ui/formats.js";
+import { date, dateTime, money, shopClock, timezoneOf } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
+import { MAIN } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
-import { hasText, texts } from "../../ui/texts.js";
+import { texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
+import { nameReason } from "../stock/reasons.js";
 import { keyFigures } from "./figures.js";
 import { PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
 import { readPages, useLongLoad } from "./long-load.js";
+import { provisionalNotice } from "./month-closings.js";
 import { cutNote, footnote, lateNote, MAX_ROWS, rankedColumn, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -40,6 +43,12 @@ const FIGURES = /** @type {const} */ ([
   "closing",
 ]);
 
+/** These amounts are included in the figures. */
+const PARTS = /** @type {const} */ (["price_differences", "corrections"]);
+
+/** A line with one of these reasons belongs to a whole day. */
+const REASONS_OF_DAYS = ["AVERAGED", "CLOSED_MONTHS"];
+
 const KEY_FIGURES = ["opening", "purchases", "cost_of_sales", "closing"];
 
 /** @param {Figure} figure @returns {figure is "opening" | "closing"} */
@@ -53,7 +62,7 @@ export function RollForward({ days }) {
   const [chosen, setChosen] = useState(/** @type {Figure | null} */ (null));
   /** @param {string | null} cursor */
   const readPage = (cursor) =>
-    call("GET", "/stocks/reports/roll-forward", { query: { ...days, dates: "event", cursor }, timeoutMs: TIMEOUT_MS });
+    call("GET", "/stocks/reports/roll-forward", { query: { ...days, cursor }, timeoutMs: TIMEOUT_MS });
   return useLongLoad(
     (onPage) => readPages(onPage, readPage),
     (pages) => {
@@ -63,7 +72,7 @@ export function RollForward({ days }) {
         unknown: pages.reduce((units, page) => units + unknownOf(page, figure), 0),
       })).filter((row) => row.figure !== "sold_ahead" || Number(row.value) !== 0);
       const hasUnknown = rows.some((row) => row.unknown);
-      const late = total(pages, (page) => page.booked_late ?? "0");
+      const parts = PARTS.map((part) => ({ part, value: total(pages, (page) => page[part] ?? "0") }));
       /** @param {(typeof rows)[number]} row */
       const opener = ({ figure, unknown }) =>
         h(
@@ -101,12 +110,24 @@ export function RollForward({ days }) {
               },
             ],
           }),
+          parts.some(({ value }) => Number(value) !== 0) &&
+            table({
+              label: t("included_above"),
+              rows: parts,
+              columns: [
+                { title: t("included_above"), cell: ({ part }) => t(`part_${part}`) },
+                { title: t("at_cost"), isNumber: true, cell: ({ value }) => money(value) },
+              ],
+            }),
           hasUnknown && footnote(t("unknown_units_text")),
-          Number(late) !== 0 && footnote(t("booked_late", { amount: money(late) })),
         ),
         chosen && h(Stocks, { key: chosen, days, figure: chosen }),
       );
-      return [keyFigures(main.map(({ figure, value }) => ({ name: `figure_${figure}`, value }))), details];
+      return [
+        pages.some((page) => page.provisional) && provisionalNotice(),
+        keyFigures(main.map(({ figure, value }) => ({ name: `figure_${figure}`, value }))),
+        details,
+      ];
     },
   );
 }
@@ -121,7 +142,7 @@ function Stocks({ days, figure }) {
   async function load(onPage) {
     const pages = await readPages(onPage, (cursor) =>
       call("GET", "/stocks/reports/roll-forward/stocks", {
-        query: { ...days, dates: "event", figure, cursor, limit: PAGE_SIZE },
+        query: { ...days, figure, cursor, limit: PAGE_SIZE },
         timeoutMs: TIMEOUT_MS,
       }),
     );
@@ -169,9 +190,19 @@ function Stocks({ days, figure }) {
 }
 
 /** @param {Schema<"RollForwardMovement">} movement */
-function nameReason({ reason, in_transit }) {
-  const [area, name] = in_transit ? ["reports", `transit_${reason}`] : ["stock", `reason_${reason}`];
-  return hasText(area, name) ? texts(area)(name) : reason;
+function nameLine(movement) {
+  const { reason, figure, quantity, in_transit } = movement;
+  if (!in_transit || quantity === 0 || reason === "CLOSED_MONTHS") {
+    return nameReason(movement);
+  }
+  if (figure === "losses") {
+    return t("transit_lost");
+  }
+  // An arrival is a movement of the other shop, so this stock has it in the rest of its day.
+  if (reason === "AVERAGED") {
+    return t("transit_arrived");
+  }
+  return t(quantity > 0 ? "transit_begun" : "transit_ended");
 }
 
 /** @param {Schema<"RollForwardMovement">} movement */
@@ -181,9 +212,12 @@ const addressOf = ({ order_id, transfer_id, purchase_order_id }) =>
   (purchase_order_id && href("purchases", purchase_order_id)) ||
   undefined;
 
+/** The stock has the days of the main location. @param {string} moment */
+const dayAtMain = (moment) => date(shopClock(moment, timezoneOf(MAIN)).slice(0, 10));
+
 /** @param {Schema<"RollForwardMovement">} movement */
-const describeMovement = ({ at, booked_at, note }) => [
-  dateTime(at),
+const describeMovement = ({ at, reason, booked_at, note }) => [
+  REASONS_OF_DAYS.includes(reason) ? dayAtMain(at) : dateTime(at),
   booked_at && date(booked_at) !== date(at) && [" · ", lateNote(booked_at)],
   note && ` · ${note}`,
 ];
@@ -195,7 +229,6 @@ function Movements({ days, figure, line, onClose }) {
     const { movements, next } = await call("GET", "/stocks/reports/roll-forward/movements", {
       query: {
         ...days,
-        dates: "event",
         product_id: line.product_id,
         at_location: line.location,
         figure,
@@ -216,7 +249,7 @@ function Movements({ days, figure, line, onClose }) {
       linkTo: addressOf,
       empty: h(Empty, { title: stock("no_movements") }),
       columns: [
-        { title: stock("reason"), cell: nameReason, note: describeMovement },
+        { title: stock("reason"), cell: nameLine, note: describeMovement },
         { title: stock("who"), place: "note", cell: (one) => signedBy(one.made_by) },
         {
           title: stock("change"),

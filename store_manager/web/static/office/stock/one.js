@@ -8,13 +8,13 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
-import { currentLocation, isChain, LocationSelect, locationName } from "../../ui/locations.js";
+import { currentLocation, isChain, isLimited, LocationSelect, locationName } from "../../ui/locations.js";
 import { Empty, Notice, notify } from "../../ui/notice.js";
 import { h, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
-import { hasText, texts } from "../../ui/texts.js";
+import { texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
@@ -24,6 +24,7 @@ import { columns, loadedRecord, RecordPage } from "../record.js";
 import { nothing } from "../record-lists.js";
 import { named } from "../scope.js";
 import { Section } from "../section.js";
+import { nameReason } from "./reasons.js";
 import { minimumOf } from "./urgency.js";
 import { costField, Everywhere, Revaluation, valueFigure } from "./value.js";
 
@@ -33,6 +34,9 @@ import { costField, Everywhere, Revaluation, valueFigure } from "./value.js";
 
 const t = texts("stock");
 const records = texts("records");
+
+/** Other movements that change no units, such as a reservation, are left out. A damaged return changes none. */
+const SHOWN_WITHOUT_UNITS = ["COUNTED", "REVALUED", "DAMAGED"];
 
 /** Return the stock of a product, or null if it was never counted. @param {string} product_id */
 export const readStock = (product_id, location = currentLocation()) =>
@@ -115,6 +119,7 @@ export function OneStock({ productId, location }) {
       return h(RecordPage, { ...head, actions: h(LocationSelect, null) }, empty);
     }
     const mayWriteOff = may("adjust_stock") && Boolean(stock);
+    const mayRevalue = may("revalue_stock") && !isLimited();
     return h(
       RecordPage,
       {
@@ -129,7 +134,7 @@ export function OneStock({ productId, location }) {
         menu: isTracked && [
           may("batch_counts") && button("recount"),
           mayWriteOff && button("write_off"),
-          may("revalue_stock") && Boolean(stock?.quantity) && button("revalue"),
+          mayRevalue && Boolean(stock?.quantity) && button("revalue"),
         ],
         figures: [
           {
@@ -258,13 +263,10 @@ function Movements({ product, location, version }) {
         path,
         query: { cursor, limit: 50, location: named(location) },
       });
-      // A reservation moves no goods.
-      return { rows: movements.filter((one) => one.delta !== 0 || ["COUNTED", "REVALUED"].includes(one.reason)), next };
+      return { rows: movements.filter((one) => one.delta !== 0 || SHOWN_WITHOUT_UNITS.includes(one.reason)), next };
     },
     [version],
   );
-  /** @param {Schema<"Movement">} movement */
-  const reasonOf = ({ reason }) => (hasText("stock", `reason_${reason}`) ? t(`reason_${reason}`) : reason);
   return h(
     Section,
     { title: t("movements") },
@@ -276,7 +278,7 @@ function Movements({ product, location, version }) {
       keyOf: (one) => one.movement_id,
       linkTo: ({ order_id }) => Boolean(order_id) && may("list_orders") && href("sales", String(order_id)),
       columns: [
-        { title: t("reason"), isLong: true, cell: reasonOf, note: (one) => one.note },
+        { title: t("reason"), isLong: true, cell: nameReason, note: (one) => one.note },
         {
           title: t("when"),
           place: "note",

@@ -6,7 +6,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { money, preciseMoney } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad } from "../../ui/loading.js";
-import { isChain, locationName } from "../../ui/locations.js";
+import { isChain } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -69,8 +69,9 @@ export function Revaluation({ product, location, onClose }) {
     h(
       Form,
       { form, submit: t("book"), onSubmit, onCancel: onClose },
-      isChain() && h("p", null, t("at_location", { location: locationName(location) })),
+      isChain() && h("p", null, t("revalue_everywhere")),
       costField(product, { hint: t("revalue_hint"), required: true }),
+      h("p", { class: "soft small" }, t("revalue_in_set_up")),
       h(Field, { name: "note", label: t("note"), maxLength: 500 }),
     ),
   );

@@ -1,0 +1,178 @@
+// The closing of months: until when the figures are final, and the owner's ways to close and to reopen a month.
+
+import { call, serverNow } from "../../ui/api.js";
+import { confirm, Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { date, dateTime, shopClock, timezoneOf } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { isChain, MAIN } from "../../ui/locations.js";
+import { Action, Notice, notify } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
+import { signedBy } from "../../ui/shop-names.js";
+import { texts } from "../../ui/texts.js";
+import { nameMonth } from "../invoices/months.js";
+import { Entry, entryList, opener, Section } from "../section.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @typedef {Schema<"MonthClosings">} Closings */
+/** @typedef {Schema<"MonthClosing">} Closing */
+
+const t = texts("period");
+
+const TIMEOUT_MS = 60_000;
+
+const readClosings = () => call("GET", "/journal/closings");
+
+/** @param {string} month As 2026-11. */
+function monthAfter(month) {
+  const [year, number] = month.split("-").map(Number);
+  return new Date(Date.UTC(year, number)).toISOString().slice(0, 7);
+}
+
+/** Return the months that can be closed now, oldest first. They end by the main location's clock. @param {Closings} closings */
+function listClosable({ next_month }) {
+  if (!next_month) {
+    return [];
+  }
+  const present = shopClock(serverNow(), timezoneOf(MAIN)).slice(0, 7);
+  const months = [next_month];
+  for (let month = monthAfter(next_month); month < present; month = monthAfter(month)) {
+    months.push(month);
+  }
+  return months;
+}
+
+/** Say that a report has days of an open month. */
+export const provisionalNotice = () => h(Notice, null, h("strong", null, t("provisional")), " ", t("provisional_text"));
+
+/** @param {{ lastDay: string, onChange: () => unknown }} props `lastDay` is that of the period on the page. */
+export function MonthClosings({ lastDay, onChange }) {
+  const load = useLoad(readClosings, []);
+  const [isListed, setListed] = useState(false);
+  const reload = () => Promise.all([load.reload(), onChange()]);
+  return loaded(load, (state) =>
+    h(
+      Section,
+      {
+        title: t("closed_months"),
+        class: "month-closings",
+        note: describeState(state),
+        buttons: [
+          may("close_month") && h(CloseButton, { label: t("close_a_month"), state, lastDay, onClosed: reload }),
+          state.closings.length > 0 &&
+            opener(t(isListed ? "hide_closings" : "show_closings"), () => setListed(!isListed)),
+        ],
+      },
+      isListed && closingList(state.closings, reload),
+    ),
+  );
+}
+
+/** @param {Closings} closings */
+function describeState({ closed_until, next_month, closes_on }) {
+  const closed = closed_until ? t("closed_until", { day: date(closed_until) }) : t("none_closed");
+  if (!next_month || !closes_on) {
+    return `${closed} ${t("closes_by_itself")}`;
+  }
+  return `${closed} ${t("closes_on", { month: nameMonth(next_month), day: date(closes_on) })}`;
+}
+
+/** @param {Closing[]} closings Newest first. @param {() => Promise<unknown>} reload */
+function closingList(closings, reload) {
+  const newest = closings.find((closing) => !closing.reopened_at);
+  /** @param {Closing} closing */
+  async function reopen(closing) {
+    const months = nameMonths(closing);
+    if (
+      await confirm({
+        title: t("reopen_title", { months }),
+        text: t("reopen_text"),
+        action: t("reopen"),
+        isDanger: true,
+      })
+    ) {
+      const path = { closing_id: closing.closing_id };
+      await call("DELETE", "/journal/closings/{closing_id}", { path, timeoutMs: TIMEOUT_MS });
+      notify(t("done_reopen", { months }));
+      await reload();
+    }
+  }
+  return entryList(
+    closings.map((closing) =>
+      h(
+        Entry,
+        { key: closing.closing_id, name: nameMonths(closing), note: describeClosing(closing) },
+        closing === newest &&
+          may("reopen_month") &&
+          h(Action, { class: "quiet", run: () => reopen(closing) }, t("reopen")),
+      ),
+    ),
+  );
+}
+
+/** @param {Closing} closing */
+const nameMonths = ({ first_month, month }) =>
+  first_month === month ? nameMonth(month) : `${nameMonth(first_month)} – ${nameMonth(month)}`;
+
+/** @param {Closing} closing */
+const describeClosing = ({ closed_at, closed_by, reopened_at, reopened_by }) => [
+  describeStep("closed_at", closed_at, closed_by),
+  reopened_at && describeStep("reopened_at", reopened_at, reopened_by),
+];
+
+/** @param {string} name @param {string} at @param {string | null | undefined} by */
+const describeStep = (name, at, by) =>
+  h("div", null, [t(name, { time: dateTime(at) }), signedBy(by)].filter(Boolean).join(" · "));
+
+/** Offers an owner to close the months of a period that are over. @param {{ lastDay: string, onClosed: () => unknown }} props */
+export function CloseFirst({ lastDay, onClosed }) {
+  const load = useLoad(readClosings, []);
+  const state = load.data;
+  const reload = () => Promise.all([load.reload(), onClosed()]);
+  const isOver = state?.next_month && state.next_month <= lastDay;
+  return isOver && h(CloseButton, { label: t("close_first"), state, lastDay, onClosed: reload });
+}
+
+/** @param {{ label: string, state: Closings, lastDay: string, onClosed: () => unknown }} props */
+function CloseButton({ label, state, lastDay, onClosed }) {
+  const [isOpen, setOpen] = useState(false);
+  const months = listClosable(state);
+  return (
+    months.length > 0 && [
+      h("button", { type: "button", onClick: () => setOpen(true) }, label),
+      isOpen && h(CloseDialog, { months, lastDay, onClosed, onClose: () => setOpen(false) }),
+    ]
+  );
+}
+
+/** It suggests the last month of the period that is over. @param {{ months: string[], lastDay: string, onClosed: () => unknown, onClose: () => void }} props */
+function CloseDialog({ months, lastDay, onClosed, onClose }) {
+  const form = useForm({ month: months.filter((month) => month <= lastDay).pop() ?? months[0] });
+  /** @param {Record<string, any>} values */
+  async function onSubmit({ month }) {
+    // `call` sends a long closing again until it is done.
+    await call("POST", "/journal/closings", { body: { month }, timeoutMs: TIMEOUT_MS });
+    onClose();
+    notify(t("done_close", { month: nameMonth(month) }));
+    await onClosed();
+  }
+  const closesEarlier = form.values.month !== months[0];
+  return h(
+    Dialog,
+    { title: t("close_a_month"), onClose },
+    h(
+      Form,
+      { form, submit: t("close_month"), onSubmit, onCancel: onClose },
+      h(Field, {
+        name: "month",
+        label: t("month"),
+        hint: closesEarlier ? t("closes_earlier", { month: nameMonth(months[0]) }) : undefined,
+        kind: "select",
+        options: months.map((month) => [month, nameMonth(month)]),
+      }),
+      h("p", null, t("close_text"), isChain() && ` ${t("close_chain")}`),
+      h("p", null, t("close_advice")),
+    ),
+  );
+}
