@@ -117,7 +117,16 @@ _SLICE = prepare(
     at_start=False,
 )
 
-_HEAD_COLUMNS = ("product_id", "branch", "branch_product_id", "on_hand", "value", "updated_at", "version", "drained")
+_HEAD_COLUMNS = (
+    "product_id",
+    "branch",
+    "branch_product_id",
+    "on_hand",
+    "sold_ahead",
+    "updated_at",
+    "version",
+    "drained",
+)
 _HEADS = prepare(Stock.objects.only(_HEAD_COLUMNS).per_partition_limit(1))
 _BOOKED = ("product_id", *_MOVED, "movement_id", "is_undo", "late_costs", "happened_at", "note", "created_by")
 _JUDGED = sorted({*ENTRY_COLUMNS, *_BOOKED, "updated_at", "lost_at"})

@@ -18,6 +18,7 @@ from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetail
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
 from store_manager.services.stock.lots import share_of
+from store_manager.services.system import upgrades
 from store_manager.services.valuation import shown_values
 
 if TYPE_CHECKING:
@@ -76,9 +77,10 @@ def dispatch(transfer_id: UUID, version: int | None = None, key: IdempotencyKey 
         locations.resolve(draft.head.destination, "to")
         units = {product_id: line.row.quantity for product_id, line in draft.lines.items()}
         leaving = steps.plan_outflow(source, units, units)
-        costs = shown_values.find_costs(units)
-        valued = [item.replace(value=costs[item.product_id].value(item.requested)) for item in leaving]
-        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT, source, valued)
+        if upgrades.is_finished():  # until then, the items take the values that version 1.5.0 reads in the stock
+            costs = shown_values.find_costs(units)
+            leaving = [item.replace(value=costs[item.product_id].value(item.requested)) for item in leaving]
+        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT, source, leaving)
 
     return TRANSFERS.advance(transfer_id, version, key, plan)
 

@@ -8,15 +8,16 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import takewhile
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import valuations as valuation_rows
-from store_manager.models.month_closings import next_month
+from store_manager.models.consignments import StepAction
 from store_manager.money import ZERO
+from store_manager.services.purchasing import transit
 from store_manager.services.reports.roll_forward import AMOUNTS
 from store_manager.services.requests import paging
 from store_manager.services.shop.values import SOLD_AHEAD
@@ -24,8 +25,8 @@ from store_manager.services.stock import balances
 from store_manager.services.stock.lots import Lot
 from store_manager.services.valuation import packing, shown_values, valuations
 from store_manager.services.valuation.accounts import Accounts
-from store_manager.services.valuation.movements import Documents, History, Reader
-from store_manager.services.valuation.rules import RECOUNTS, Figure
+from store_manager.services.valuation.movements import Documents, History, Reader, list_lost
+from store_manager.services.valuation.rules import RECOUNTS, Figure, Move, Place
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -36,7 +37,7 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Movement, StockPlace
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.valuation.accounts import Account
-    from store_manager.services.valuation.rules import Costs, Move
+    from store_manager.services.valuation.rules import Costs
 
 AVERAGED, CLOSED_MONTHS = "AVERAGED", "CLOSED_MONTHS"
 """The reasons of the rest of a day, and of a correction of closed months."""
@@ -81,42 +82,77 @@ def find_page(
     """Return a page of the lines of one stock for this amount, or for all, newest first. Raises `ReportNotReady`."""
     start, accounts = int(paging.decode_cursor(cursor, _OFFSET) or 0), Accounts(days.start, days.end)
     account = accounts.read([place.product_id], [place.location])[place.product_id].get(place.location)
-    moved = list(_list_moved(accounts, account, place)) if account else []
-    every = [*_list_rests(accounts, account, moved), *moved] if account else []
+    if account is None:
+        return paging.Page([], None)
+    moves = _Moves(accounts, account, place)
+    moved = [*moves.list_own(), *moves.list_ended_in_transit()]
+    every = [*_list_rests(accounts, account, moved), *moved]
     lines = [line for line in every if figure in (None, line.figure) or (figure == SOLD_AHEAD and line.is_sold_ahead)]
     lines.sort(key=attrgetter("at"), reverse=True)
     has_more = len(lines) > start + limit
     return paging.Page(lines[start : start + limit], paging.encode_cursor(str(start + limit)) if has_more else None)
 
 
-def _list_moved(accounts: Accounts, account: Account, place: StockPlace) -> Iterator[Line]:
-    """Yield the moves of these days that the books have, newest first."""
-    product_id, location = place
-    basis, state = accounts.basis, valuations.find_state(place, accounts.basis)
-    by_month = {
-        closed.month: _Known(packing.unpack_costs(closed.costs), closed.versions.get(location, 0))
-        for closed in valuation_rows.find_closed(accounts.closed_months, [product_id], "costs")
-    }
-    known_now = _Known(valuations.find_costs([product_id], basis)[product_id], state.version)
-    first_open = next_month(accounts.closing.month) if accounts.closing else accounts.first
-    with_surplus = {entry.day for entry, _ in account.entries if entry.figure is Figure.SURPLUSES}
-    history, documents = History(balances.get(*place)), Documents()
-    reader, since = (
-        Reader(history, basis, documents, state.initial),
-        clocks.bounds_of_day(accounts.first, basis.timezone)[0],
-    )
-    newest = state.version if accounts.has_open_days else max((one.version for one in by_month.values()), default=0)
-    for movement in takewhile(lambda one: since - one.created_at < clocks.USUAL_SKEW, history.walk_back(newest)):
-        for move in reader.list_moves(movement):
-            known = known_now if move.day >= first_open else by_month.get(move.day.replace(day=1))
-            is_own = move.place.location == location and accounts.first <= move.day <= accounts.last
-            if known and is_own and movement.sequence <= known.version and (move.units or move.paid):
-                is_surplus = move.figure in RECOUNTS and move.units > 0 and move.day in with_surplus
-                costs = known_now.costs if move.sold_on and move.sold_on < move.day.replace(day=1) else known.costs
-                value = None if known.costs.first is None else shown_values.value_move(move, costs, basis)
-                yield _describe(
-                    movement, move._replace(figure=Figure.SURPLUSES) if is_surplus else move, value, accounts
-                )
+class _Moves:
+    """Lists the moves of a stock that its account has, each at the costs that the books have for its day."""
+
+    def __init__(self, accounts: Accounts, account: Account, place: StockPlace) -> None:
+        product_id, location = self._place = place
+        self._accounts = accounts
+        self._basis = basis = accounts.basis
+        self._state = valuations.find_ledger(product_id, basis).state_of(location)
+        self._closed = {
+            row.month: _Known(packing.unpack_costs(row.costs), row.versions.get(location, 0))
+            for row in valuation_rows.find_closed(accounts.closed_months, [product_id], "costs")
+        }
+        self._open = _Known(valuations.find_costs([product_id], basis)[product_id], self._state.version)
+        self._days_with_surplus = {entry.day for entry, _ in account.entries if entry.figure is Figure.SURPLUSES}
+        self._since = _start_of(accounts.first, accounts)
+
+    def list_own(self) -> Iterator[Line]:
+        """Yield what the stock's own movements add, newest first."""
+        history = History(balances.get(*self._place))
+        reader = Reader(history, self._basis, Documents(), self._state.initial)
+        known = [self._open] if self._accounts.has_open_days else self._closed.values()
+        newest_first = history.walk_back(max((one.version for one in known), default=0))
+        for movement in takewhile(lambda one: self._since - one.created_at < clocks.USUAL_SKEW, newest_first):
+            for move in reader.list_moves(movement):
+                if self._is_included(move, movement.sequence):
+                    is_surplus = move.figure in RECOUNTS and move.units > 0 and move.day in self._days_with_surplus
+                    shown = move._replace(figure=Figure.SURPLUSES) if is_surplus else move
+                    yield _describe(movement, shown, self._value(move), self._accounts)
+
+    def list_ended_in_transit(self) -> Iterator[Line]:
+        """Yield what the stock's transfers have delivered elsewhere or lost. The stock has no movement for that."""
+        product_id, location = self._place
+        for transfer in transit.list_transfers(self._since, location):
+            place = Place(transfer.head.source, is_transit=True)
+            moves = [(StepAction.CLOSING, move) for move in list_lost(transfer, product_id, self._basis)]
+            for step, item in transfer.list_items(product_id):
+                if step.row.action == StepAction.ARRIVAL and item.moved_at:
+                    arrived = Move(self._basis.day_of(item.moved_at), place, Figure.TRANSFERS, -item.quantity)
+                    moves.append((StepAction.ARRIVAL, arrived))
+            for action, move in moves:
+                if self._is_included(move):
+                    at, amount = _start_of(move.day, self._accounts), AMOUNTS[move.figure]
+                    line = Line(at, amount, action, move.units, self._value(move), is_in_transit=True)
+                    yield replace(line, transfer_id=transfer.head.consignment_id)
+
+    def _find_known(self, day: date) -> _Known | None:
+        closing = self._accounts.closing
+        return self._closed.get(day.replace(day=1)) if closing and day <= closing.last_day else self._open
+
+    def _is_included(self, move: Move, version: int = 0) -> bool:
+        known = self._find_known(move.day)
+        is_own = move.place.location == self._place.location and self._accounts.first <= move.day <= self._accounts.last
+        return bool(known and is_own and version <= known.version and (move.units or move.paid))
+
+    def _value(self, move: Move) -> Decimal | None:
+        costs = (self._find_known(move.day) or self._open).costs
+        if costs.first is None:
+            return None
+        is_of_earlier_month = move.sold_on and move.sold_on < move.day.replace(day=1)
+        return shown_values.value_move(move, self._open.costs if is_of_earlier_month else costs, self._basis)
 
 
 def _describe(movement: Movement, move: Move, value: Decimal | None, accounts: Accounts) -> Line:

@@ -92,10 +92,12 @@ def read_lines(
                     position = f"{place.product_id.hex}.{reached}"
                     if context.require_time() < allowed_s / 4 and limit is not None:
                         return lines, position
-                if following is None or limit in (None, len(lines)) or context.require_time() < allowed_s / 4:
-                    return lines, following
+                if following is None:
+                    return lines, None
                 position = following
                 throttling.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
+                if limit in (None, len(lines)) or context.require_time() < allowed_s / 4:
+                    return lines, position
     except ReportNotReady:  # the valuation goes on, and the next page waits for it
         pass
     return lines, position

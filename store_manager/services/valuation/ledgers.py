@@ -61,6 +61,10 @@ class Ledger:
     counted_costs: list[NamedCost] = field(default_factory=list)
     """What version 1.1.0 valued each stock's first count at. It kept no other record of the product's cost then."""
 
+    def state_of(self, location: str) -> StockState:
+        """Return what was read of the stock at a location."""
+        return self.stocks.get(location, StockState())
+
     def catch_up(self, stock: Stock, basis: Basis, documents: Documents) -> None:
         """Add a stock's movements up to its version."""
         location = stock.place.location

@@ -103,7 +103,8 @@ def _derive_values(place: StockPlace, movements: list[Movement]) -> Iterator[tup
     stock.version = max(stock.version, *versions)  # a replica may be behind
     history = History(stock, after=min(versions) - 1, known=movements)
     has_recounts = any(movement.movement_id == movement.operation_id for movement in movements)
-    reader = Reader(history, basis, Documents(), valuations.find_state(place, basis).initial if has_recounts else {})
+    initial = valuations.find_ledger(place.product_id, basis).state_of(place.location).initial if has_recounts else {}
+    reader = Reader(history, basis, Documents(), initial)
     for movement in movements if costs.first is not None else ():
         if movement.reason == Action.REVALUE:
             yield movement.sequence, _value_revaluation(movement, history, costs, basis)

@@ -34,7 +34,7 @@ from store_manager.services.requests import long_reports, outcomes
 from store_manager.services.system import leases, upgrades
 from store_manager.services.valuation import packing, rules
 from store_manager.services.valuation.bases import Basis
-from store_manager.services.valuation.ledgers import Ledger, StockState
+from store_manager.services.valuation.ledgers import Ledger
 from store_manager.services.valuation.movements import Documents
 from store_manager.services.valuation.rules import Closed
 from store_manager.utils import parallel
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.month_closings import MonthClosing
-    from store_manager.models.stocks import Stock, StockPlace
+    from store_manager.models.stocks import Stock
     from store_manager.services.valuation.rules import Costs, Facts, Totals
 
 PRODUCTS_AT_ONCE = 25
@@ -60,10 +60,9 @@ def find_costs(product_ids: Collection[UUID], basis: Basis) -> dict[UUID, Costs]
     return {key: packing.unpack_costs(row.costs) for key, row in find(product_ids, basis, "costs").items()}
 
 
-def find_state(place: StockPlace, basis: Basis) -> StockState:
-    """Return what a product's valuation has read of one stock. Raises `ReportNotReady`."""
-    row = find([place.product_id], basis, "ledger")[place.product_id]
-    return Ledger.unpack(row.ledger).stocks.get(place.location, StockState())
+def find_ledger(product_id: UUID, basis: Basis) -> Ledger:
+    """Return the facts that a product's valuation has read. Raises `ReportNotReady`."""
+    return Ledger.unpack(find([product_id], basis, "ledger")[product_id].ledger)
 
 
 def find(product_ids: Collection[UUID], basis: Basis, column: str | None = None) -> dict[UUID, Valuation]:
