@@ -12,17 +12,19 @@ import pytest
 from store_manager import clocks
 from store_manager.dao import caches
 from store_manager.dao import consignments as consignment_rows
-from store_manager.dao import former_costs as former_cost_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, ReportNotReady
-from store_manager.services.reports import estimates, stock_journal, stock_scans, stock_value
+from store_manager.services.reports import stock_journal, stock_scans, stock_value
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import long_reports, throttling
+from store_manager.services.valuation import ledgers
+from tests.support.database.keyspaces import reset
 from tests.support.shop import shops
+from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import transfer
-from tests.support.shop.sale_items import new_item, one
+from tests.support.shop.sale_items import new_item, one, pick
 from tests.support.shop.stock_api import Stockroom
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -31,28 +33,27 @@ pytestmark = pytest.mark.usefixtures("database")
 @pytest.mark.parametrize(
     ("report", "amount"), [("roll-forward?", "closing"), ("value?at={at}&", "total_at_cost")], ids=["roll", "value"]
 )
-def test_a_report_whose_time_ends_in_a_long_history_goes_on_with_the_next_page(app, monkeypatch, report, amount):
+def test_a_report_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch, report, amount):
     api = Stockroom(app)
     items = [new_item(on_hand=5, cost=Decimal(2)) for _ in range(4)]
     url = "/stocks/reports/" + report.format(at=api.call("GET", "/stocks/reports/inventory")["at"])
     for item in items:
         api.sell(one(item))
-    whole, walk_back, walks = api.call("GET", url)[amount], stock_scans.walk_back, count(1)
-
+    whole, find_products, reads = api.call("GET", url)[amount], stock_scans.find_products, count(1)
     rest_s = [10]
 
     def read(cursor):
         rest_s[0] = 10
         return api.call("GET", url + (cursor and f"cursor={cursor}"))
 
-    def time_out_at_every_second(stock):
-        if next(walks) % 2 == 0:
+    def time_out_at_every_second(product_ids):
+        if next(reads) % 2 == 0:
             rest_s[0] = 0
             raise DatabaseUnavailable("timed out")
-        return walk_back(stock)
+        return find_products(product_ids)
 
-    monkeypatch.setattr(stock_scans, "STOCKS_AT_ONCE", 1)
-    monkeypatch.setattr(stock_scans, "walk_back", time_out_at_every_second)
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
+    monkeypatch.setattr(stock_scans, "find_products", time_out_at_every_second)
     api.call("GET", url, status=503)  # an outage is no end of a page
     monkeypatch.setattr(context, "is_time_over", lambda: True)
     monkeypatch.setattr(context, "require_time", lambda: rest_s[0])
@@ -77,7 +78,7 @@ def test_a_product_of_two_shops_counts_once_in_the_pages_of_the_value(app, monke
     for _ in range(3):
         api.adjust(new_item(on_hand=5, cost=Decimal(2), category=category), 1, "north")
     seconds = (10**-number for number in count())
-    monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 1)
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
     monkeypatch.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds)))
     at = api.call("GET", "/stocks/reports/inventory")["at"]
     travel.by(minutes=5)  # only a past moment is read in pages
@@ -98,7 +99,6 @@ def test_the_value_of_a_chain_goes_on_after_its_request_and_keeps_its_moment(app
     travel.by(minutes=2)
     may_go_on, scan_heads = threading.Event(), scanned_rows.scan_heads
     monkeypatch.setattr(scanned_rows, "HEADS_PER_PAGE", 2)
-    monkeypatch.setattr(estimates, "MAX_REMEMBERED", 1)
     monkeypatch.setattr(scanned_rows, "scan_heads", lambda: may_go_on.wait(60) and scan_heads())
     with monkeypatch.context() as hurried:
         hurried.setattr(long_reports, "wait", Mock())
@@ -116,12 +116,13 @@ def test_the_value_of_a_chain_goes_on_after_its_request_and_keeps_its_moment(app
 
 
 @pytest.mark.usefixtures("chain")
-@pytest.mark.parametrize("report", ["inventory", "write-offs", "roll-forward/stocks"])
+@pytest.mark.parametrize("report", ["inventory?location=all", "write-offs?location=north"])
 def test_the_later_pages_of_a_report_share_the_transfers(app, monkeypatch, report):
-    api, url = Stockroom(app), f"/stocks/reports/{report}?location=all&limit=1"
+    api, url = Stockroom(app), f"/stocks/reports/{report}&limit=1"
     for _ in range(3):
         transfer(api, one(new_item(on_hand=5), quantity=2)).sent().post("closing")
     transfer(api, one(new_item(on_hand=5))).sent()
+    read_pages(api, url)  # a valuation reads transfers too
     monkeypatch.setattr(consignment_rows, "find_many", reads := Mock(wraps=consignment_rows.find_many))
     api.call("GET", url)
     of_one_page = reads.call_count
@@ -131,28 +132,53 @@ def test_the_later_pages_of_a_report_share_the_transfers(app, monkeypatch, repor
     assert api.call("GET", f"{url}&cursor={pages[0]['next']}") == pages[1], "another process reads the same"
 
 
-def test_estimates_of_a_past_stock_read_the_former_costs_together(app, monkeypatch, travel):
-    api, items = Stockroom(app), [new_item(on_hand=2) for _ in range(3)]
-    for cost, item in enumerate(items, start=1):
-        api.call("PATCH", f"/products/{item['product_id']}", cost=cost)
-    travel.by(seconds=1)
-    at = api.call("GET", "/stocks/reports/inventory")["at"]
-    travel.by(seconds=1)
-    for item in items:
-        api.call("PATCH", f"/products/{item['product_id']}", cost=9)
-    monkeypatch.setattr(former_cost_rows, "list_many", reads := Mock(wraps=former_cost_rows.list_many))
-    lines = api.call("GET", f"/stocks/reports/inventory?at={at}&limit=100")["stocks"]
-    values = {line["product_id"]: line["value"] for line in lines}
-    assert ([values[item["product_id"]] for item in items], reads.call_count) == (["2.00", "4.00", "6.00"], 1)
+@pytest.mark.parametrize("products_per_read", [1, 2, 100])
+def test_pages_of_one_line_have_each_stock_of_a_chain_once(
+    app, database, monkeypatch, travel, today, products_per_read
+):
+    reset(database)
+    api, places = Stockroom(app), set()
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", products_per_read)
+    with chain_of_shops():
+        for locations in (("main", "north", "south"), ("south",), (), ("main", "south")):
+            item = new_item(on_hand=None)
+            for location in locations:
+                api.adjust(item, 3, location, unit_cost=2)
+                api.adjust(item, -1, location, "DAMAGED")
+                places.add((item["product_id"], location))
+        travel.by(days=3)
+        reports = ("inventory?", f"inventory?day={today}&", "write-offs?", "roll-forward/stocks?", "unsold?days=1&")
+        for report in reports:
+            url = f"/stocks/reports/{report}location=all" + f"&from={today}" * report.startswith("roll")
+            pages = [page.get("stocks", page.get("write_offs")) for page in read_pages(api, f"{url}&limit=1")]
+            lines = [line for page in pages for line in page]
+            assert sorted(pick(line, "product_id location") for line in lines) == sorted(places), report
+            assert max(map(len, pages)) == 1, report
+
+
+@pytest.mark.parametrize("report", ["inventory", "roll-forward/stocks"])
+def test_a_page_that_ends_before_its_products_are_valued_leads_to_them(app, monkeypatch, report):
+    api, item = Stockroom(app), new_item(on_hand=5, cost=Decimal(2))
+    url = f"/stocks/reports/{report}?product_id={item['product_id']}"
+    may_go_on, catch_up = threading.Event(), ledgers.Ledger.catch_up
+    monkeypatch.setattr(ledgers.Ledger, "catch_up", lambda *given: may_go_on.wait(60) and catch_up(*given))
+    with monkeypatch.context() as hurried:
+        hurried.setattr(long_reports, "wait", Mock())
+        first = api.call("GET", url)
+    may_go_on.set()
+    rest = api.call("GET", f"{url}&cursor={first['next']}")
+    assert (first["stocks"], rest["next"]) == ([], None)
+    assert [line.get("value") or line["closing"] for line in rest["stocks"]] == ["10.00"]
 
 
 def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch, travel):
     Stockroom(app).sell(one(new_item(on_hand=5, cost=Decimal(2))))
     travel.to(clocks.now())  # other tests have booked ahead, so a later moment may have more movements
-    days, may_go_on, walk_back = DayRange(*[clocks.now().date()] * 2, UTC), threading.Event(), stock_scans.walk_back
+    days, may_go_on = DayRange(*[clocks.now().date()] * 2, UTC), threading.Event()
+    find_products = stock_scans.find_products
     whole = stock_journal.sum_debits(days)
-    monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 2)
-    monkeypatch.setattr(stock_scans, "walk_back", lambda stock: may_go_on.wait(60) and walk_back(stock))
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
+    monkeypatch.setattr(stock_scans, "find_products", lambda ids: may_go_on.wait(60) and find_products(ids))
     with pytest.raises(ReportNotReady), context.deadline(0.02):
         stock_journal.sum_debits(days)
     may_go_on.set()
@@ -167,5 +193,6 @@ def test_a_report_gives_way_while_a_sale_is_being_written(app, monkeypatch):
     assert (set(is_free), throttling.give_way(0)) == ({False}, True)
     pauses = []
     monkeypatch.setattr(throttling, "give_way", pauses.append)
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
     api.call("GET", "/stocks/reports/value")
     assert pauses

@@ -8,13 +8,9 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import stock_heads as stock_head_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.database import context
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.reports import accounting, roll_forward, stock_scans
-from store_manager.services.reports.roll_forward import FIGURES
-from store_manager.services.requests.paging import encode_cursor
+from store_manager.services.reports import accounting, stock_scans
 from tests.support.hledger import hledger
 from tests.support.plugins.times import at
 from tests.support.shop.locations import chain_of_shops
@@ -25,6 +21,10 @@ from tests.support.shop.stock_api import Stockroom
 URL = "/stocks/reports/roll-forward"
 JUNE = "from=2019-06-01&to=2019-06-30"
 """The other tests of this file book later."""
+FIGURES = (
+    *("opening", "initial_stock", "purchases", "supplier_returns", "transfers"),
+    *("cost_of_sales", "losses", "surpluses", "revaluations", "closing"),
+)
 
 
 def on(day, year=2019):
@@ -34,7 +34,10 @@ def on(day, year=2019):
 @pytest.fixture(scope="module")
 def api(settings, database):
     with chain_of_shops():
-        yield Stockroom(create_app(settings, database))
+        api = Stockroom(create_app(settings, database))
+        for location in ("main", "north"):
+            api.call("PATCH", f"/locations/{location}", set_up_until="2018-12-31")
+        yield api
 
 
 @pytest.fixture(scope="module")
@@ -87,8 +90,8 @@ def value_on(api, day, location="all"):
     ("location", "expected"),
     [
         ("main", [40, 0, 40, -8, -20, 4, -16, 0, 10, 50]),
-        ("north", [0, 0, 0, 0, 20, -12, 0, 8, 0, 16]),
-        ("all", [40, 0, 40, -8, 0, -8, -16, 8, 10, 66]),
+        ("north", [0, 0, 0, 0, 20, -12, 0, 8, 4, 20]),
+        ("all", [40, 0, 40, -8, 0, -8, -16, 8, 14, 70]),
     ],
 )
 def test_a_month_leads_from_one_value_report_to_the_next(api, location, expected):
@@ -123,60 +126,33 @@ def test_a_figure_leads_to_its_stocks_and_their_movements(api, lamp):
     assert api.get(url, status=400)["errors"][0]["param"] == "at_location"
 
 
-@pytest.mark.usefixtures("lamp")
-def test_the_pages_of_a_large_store_add_up(api, monkeypatch):
-    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
-    seconds = []
-    monkeypatch.setattr(context, "require_time", lambda: seconds.pop() if seconds else 1)
-    read_stocks = roll_forward._read_stocks
-    monkeypatch.setattr(roll_forward, "_read_stocks", lambda *given: (read_stocks(*given), seconds.append(0.1))[0])
-    pages = read_pages(api, f"{URL}?{JUNE}&location=all")
-    assert [page["complete"] for page in pages[:1]] == [False]
-    sums = [sum(column) for column in zip(*map(amounts_of, pages), strict=True)]
-    assert sums == [40, 0, 40, -8, 0, -8, -16, 8, 10, 66]
-
-
-def test_a_shop_reads_only_its_own_stocks_and_follows_a_cursor_from_before_it_had_a_branch(api, lamp, monkeypatch):
+def test_a_shop_reads_only_its_own_stocks_at_a_moment(api, lamp, monkeypatch):
     with on("01-01", 2020):
         keys = {lamp, *(new_goods(1) for _ in range(4))}
         for key in keys - {lamp}:
             api.call("PUT", f"/stocks/{key}?location=north", quantity=1)
-    url, find_many, asked = (
-        "/stocks/reports/inventory?location=north&day=2020-01-01&limit=3",
-        stock_rows.find_many,
-        set(),
-    )
-    first, *_, last = (head for head in stock_head_rows.list_after(None, 500) if head.place.location == "north")
-    older = api.get(f"{url}0&cursor={encode_cursor(f'2020-01-01T23:00:00.000/{first.stock_id.hex}')}")["stocks"]
-    assert (len(older), older[-1]["product_id"]) == (4, str(last.place.product_id))
-
+    url = "/stocks/reports/inventory?location=north&at=2020-01-01T23:00:00Z&limit=3"
+    read_pages(api, url)  # the first valuation of a product reads all its stocks
+    find_many, asked = stock_rows.find_many, set()
     monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
-    monkeypatch.delattr(stock_head_rows, "list_after")
-    monkeypatch.setattr(stock_rows, "find_many", lambda ids: asked.update(ids) or find_many(ids))
+    monkeypatch.setattr(stock_rows, "find_many", lambda ids: asked.update(ids := list(ids)) or find_many(ids))
     assert sorted(line["product_id"] for page in read_pages(api, url) for line in page["stocks"]) == sorted(keys)
     assert asked.isdisjoint(stock_id_of(UUID(key)) for key in keys)
 
 
-def test_units_without_a_value_stand_beside_the_amounts_until_their_first_valuation(api):
-    def read(day):
-        report = api.get(f"{URL}?from=2021-{day}&to=2021-{day}&location=all&product_id={key}")
-        return amounts_of(report), amounts_of(report, "_unknown_units")
-
+def test_units_without_a_value_stand_beside_the_amounts_until_their_product_has_a_cost(api):
     with on("03-01", 2021):
         key = new_goods(10, cost=None)
         api.sell(item(key, 1))
-        sent = transfer(api, item(key, 2)).sent()
+        transfer(api, item(key, 2)).sent()
+    url = f"{URL}?from=2021-03-01&to=2021-03-01&location=all&product_id={key}"
+    unknown = api.get(url)
     with on("03-02", 2021):
         api.call("PATCH", f"/products/{key}", cost=2)
-    with on("03-03", 2021):
-        api.adjust(item(key, 1), -1, reason="DAMAGED")
-    with on("03-04", 2021):
-        api.revalue(item(key, 1), 3)
-        sent.post("arrivals", item(key, 2))
-    assert read("03-01") == ([0] * 10, [0, 10, 0, 0, 0, -1, 0, 0, 0, 9])
-    assert read("03-02") == ([0, 20, 0, 0, 0, -2, 0, 0, 0, 18], [9, -7, 0, 0, 0, 0, 0, 0, 0, 2])
-    assert read("03-03") == ([18, 0, 0, 0, 0, 0, -2, 0, 0, 16], [2, 0, 0, 0, 0, 0, 0, 0, 0, 2])
-    assert read("03-04") == ([16, 0, 0, 0, 0, 0, 0, 0, 6, 22], [2, 0, 0, 0, 0, 0, 0, 0, -2, 0])
+    known = api.get(url)
+    assert (amounts_of(unknown), amounts_of(known, "_unknown_units")) == ([0] * 10, [0] * 10)
+    assert amounts_of(unknown, "_unknown_units") == [0, 10, 0, 0, 0, -1, 0, 0, 0, 9]
+    assert amounts_of(known) == [0, 20, 0, 0, 0, -2, 0, 0, 0, 18]
 
 
 @pytest.mark.usefixtures("lamp")
@@ -189,11 +165,11 @@ def test_hledger_balances_a_month_of_a_chain_and_its_inventory_is_the_stores(api
         assert hledger(journal, "balance", "--begin", "2019-06-01") == {
             "account": "balance",
             "assets:goods_in_transit": "10.00 CAD",
-            "assets:inventory": "16.00 CAD",
+            "assets:inventory": "20.00 CAD",
             "assets:payments:CARD": "20.00 CAD",
             "expenses:cost_of_goods_sold": "8.00 CAD",
             "expenses:stock_losses": "16.00 CAD",
-            "expenses:stock_revaluations": "-10.00 CAD",
+            "expenses:stock_revaluations": "-14.00 CAD",
             "expenses:stock_surpluses": "-8.00 CAD",
             "liabilities:goods_received": "-32.00 CAD",
             "revenues:returns": "10.00 CAD",

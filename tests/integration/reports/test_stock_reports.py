@@ -1,4 +1,4 @@
-"""The stock at a past moment, write-offs, and margins at the average cost."""
+"""The stock at a past moment, and write-offs."""
 
 import csv
 import io
@@ -9,20 +9,16 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.maintenance.audit.findings import GracePeriod
-from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.services.purchasing import transfers
 from store_manager.services.purchasing.steps import Item
 from store_manager.services.reports import stock_scans
-from store_manager.services.stock import flows
-from store_manager.services.system import past_upgrades
 from tests.support.shop import shops
+from tests.support.shop.purchasing import transfer
 from tests.support.shop.sale_items import new_item, one, pick
 from tests.support.shop.stock_api import Stockroom
-from tests.support.upgrades import upgraded_at
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = pytest.mark.usefixtures("database", "after_set_up")
 
 
 @pytest.fixture
@@ -47,8 +43,7 @@ def read_all(api, name, item, query=""):
 
 
 @pytest.mark.usefixtures("chain")
-def test_no_unit_and_no_cent_is_missing_at_any_moment_of_a_transfer(api, monkeypatch):
-    monkeypatch.setattr(stock_scans, "FIRST_MOVEMENTS", 2)
+def test_no_unit_and_no_cent_is_missing_at_any_moment_of_a_transfer(api, travel):
     category = shops.new_key()
     item, moments = new_item(on_hand=None, category=category), [note_moment()]
     api.adjust(item, 3, unit_cost="1.00")
@@ -60,11 +55,12 @@ def test_no_unit_and_no_cent_is_missing_at_any_moment_of_a_transfer(api, monkeyp
     api.call("POST", f"{url}/dispatch")
     api.call("POST", f"{url}/arrivals", items=[one(item, quantity=4)])
     moments.append(note_moment())
-    api.adjust(item, 2, "north", unit_cost="2.035")
+    travel.by(days=1)
+    api.adjust(item, 2, "north", unit_cost="2.035")  # with the return: (10.15 + 4.07 + 1.27) / 11
     api.call("POST", f"{url}/arrivals", items=[one(item, quantity=2)])
     api.call("POST", f"{url}/closing")
     api.on(sale, "returns", items=[one(item)], location="north")
-    assert pick(api.adjust(item, 1, "north", "FOUND"), "value_delta") == ("1.44",)
+    assert pick(api.adjust(item, 1, "north", "FOUND"), "value_delta") == ("1.41",)
     api.call("DELETE", f"/products/{item['product_id']}", status=204)
     moments.append(note_moment())
 
@@ -72,22 +68,22 @@ def test_no_unit_and_no_cent_is_missing_at_any_moment_of_a_transfer(api, monkeyp
     assert [[pick(line, names) for line in read_all(api, "inventory", item, f"&at={at}")] for at in moments] == [
         [],
         [("main", 8, "10.15", 0, "0.00")],
-        [("main", 1, "1.27", 3, "3.81"), ("north", 4, "5.07", 0, "0.00")],
-        [("main", 1, "1.27", 0, "0.00"), ("north", 10, "14.39", 0, "0.00")],
+        [("main", 1, "1.27", 3, "3.81"), ("north", 4, "5.08", 0, "0.00")],
+        [("main", 1, "1.41", 0, "0.00"), ("north", 10, "14.08", 0, "0.00")],
     ]
     sums = api.call("GET", f"/stocks/reports/value?location=all&at={moments[2]}")["categories"]
     assert [pick(line, "products at_cost in_transit") for line in sums if line["category"] == category] == [
-        (1, "6.34", "3.81")
+        (1, "6.35", "3.81")
     ]
     losses = read_all(api, "write-offs", item)
-    assert [pick(line, "location lost_in_transit value") for line in losses] == [("main", 1, "1.27")]
+    assert [pick(line, "location lost_in_transit value") for line in losses] == [("main", 1, "1.41")]
 
 
-def test_a_moment_before_the_first_value_is_estimated_and_every_page_has_the_same_moment(api, monkeypatch):
-    monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 200)
+def test_a_moment_has_its_days_cost_or_none_and_every_page_has_the_same_moment(api, travel):
     items = [new_item(on_hand=units) for units in (4, 5, 6)]
     api.call("PATCH", f"/products/{items[0]['product_id']}", cost=2)
     moment = note_moment()
+    travel.by(days=1)
     api.adjust(items[0], 1, unit_cost=7)
     url = f"/stocks/reports/inventory?at={moment}"
     table = api.app.test_client().get(url, headers={"Accept": "text/csv"}).data.decode("utf-8-sig")
@@ -96,7 +92,7 @@ def test_a_moment_before_the_first_value_is_estimated_and_every_page_has_the_sam
         [pick(row, "quantity value estimated") for row in rows if row["product_id"] == item["product_id"]]
         for item in items
     ]
-    assert found == [[("4", "8.00", "true")], [("5", "", "true")], [("6", "", "true")]]
+    assert found == [[("4", "8.00", "false")], [("5", "", "true")], [("6", "", "true")]]
     first = api.call("GET", "/stocks/reports/inventory?limit=1")
     assert api.call("GET", f"/stocks/reports/inventory?limit=1&cursor={first['next']}")["at"] == first["at"]
     for query in (f"at={clocks.now() + timedelta(days=1):%FT%RZ}", f"at={moment}&day=2020-01-01", "cursor=abc"):
@@ -125,75 +121,25 @@ def test_write_offs_are_neither_sales_nor_undone_batches(api):
     assert read_all(api, "write-offs", item, "&to=2020-01-01") == []
 
 
-def test_write_offs_read_only_the_stocks_that_have_lost_units_since_the_first_day(api, monkeypatch, travel):
-    sold, lost_before, lost, found = items = [new_item(on_hand=9) for _ in range(4)]
-    for item in (lost_before, found):
-        api.adjust(item, -2, reason="LOST")
-    travel.by(days=2)
-    api.adjust(lost, -3, reason="DAMAGED")
-    api.adjust(found, 1, reason="FOUND")
-    for item in items:
-        api.sell(one(item))
-    walk_back, walked = stock_scans.walk_back, []
-    monkeypatch.setattr(stock_scans, "walk_back", lambda stock: walked.append(str(stock.stock_id)) or walk_back(stock))
-    lines = [read_all(api, "write-offs", item, f"&from={clocks.now().date() - timedelta(days=1)}") for item in items]
-    assert [[line["quantity"] for line in some] for some in lines] == [[], [], [3], [-1]]
-    assert {sold["product_id"], lost_before["product_id"]}.isdisjoint(walked)
+def test_a_damaged_return_is_a_write_off_at_the_days_cost(api):
+    item = new_item(on_hand=5, cost=Decimal(3))
+    api.on(api.sell(one(item, quantity=2)), "returns", items=[one(item, restock=False)])
+    [found] = read_all(api, "write-offs", item)
+    assert pick(found, "damaged damaged_value quantity value") == (1, "3.00", 1, "3.00")
 
 
-def lose_without_noting(api, item, monkeypatch):
-    """Write off a unit as a server of version 1.1.0 does."""
-    with monkeypatch.context() as older:
-        older.setattr(flows, "may_be_loss", lambda _: False)
-        api.adjust(item, -1, reason="DAMAGED")
-
-
-def audit(item):
-    return [finding.what for finding in StockBooksCheck(GracePeriod(timedelta(0))).inspect(UUID(item["product_id"]))]
-
-
-def test_the_losses_of_an_older_server_stay_in_the_write_offs(api, monkeypatch, travel):
-    item, since = new_item(on_hand=9), f"&from={clocks.now().date()}"
-    lose_without_noting(api, item, monkeypatch)
-    with upgraded_at(clocks.now(), past_upgrades.TO_1_2):
-        travel.by(days=2)
-        assert [line["damaged"] for line in read_all(api, "write-offs", item, since)] == [1]
-        assert audit(item) == []
-
-
-def test_the_audit_finds_a_loss_that_its_stock_has_not_noted(api, monkeypatch, travel):
-    item = new_item(on_hand=9)
-    api.adjust(item, -1, reason="DAMAGED")
+@pytest.mark.usefixtures("chain")
+def test_the_loss_of_a_transfer_counts_at_its_source_until_the_goods_turn_up(api, travel):
+    item = new_item(on_hand=5, cost=Decimal(3))
+    url = f"/stocks/reports/write-offs?product_id={item['product_id']}&location=north"
+    sent = transfer(api, one(item, quantity=4)).sent()
+    sent.post("closing")
     travel.by(days=1)
-    assert audit(item) == []
-    lose_without_noting(api, item, monkeypatch)
-    travel.by(days=1)
-    assert audit(item) == ["The stock has not noted its loss in version 3, so the write-offs may lack it"]
-
-
-def test_margins_and_returns_use_the_value_that_left(api):
-    item = new_item("20.00", 4, on_hand=None, cost=Decimal(1), name=shops.new_key())
-
-    def read_margin():
-        [found] = [line for line in api.call("GET", "/orders/reports/margins")["margins"] if line["name"] == name]
-        return pick(found, "costed_revenue cost written_off")
-
-    name = api.call("GET", f"/products/{item['product_id']}")["name"]
-    api.adjust(item, 1, unit_cost="13.13")
-    api.adjust(item, 3, unit_cost="12.20")
-    order = api.place(item)
-    assert read_margin() == ("80.00", "4.00", "0.00")
-    api.on(order, "payment")
-    api.on(order, "fulfilment", items=[one(item, quantity=2)])
-    assert read_margin() == ("80.00", "26.87", "0.00")
-    api.revalue(item, 5)
-    api.on(order, "returns", items=[one(item)])
-    assert api.stock(item)["value"] == "22.44"
-    api.on(order, "fulfilment")
-    api.on(order, "returns", items=[one(item, restock=False)])
-    assert read_margin() == ("40.00", "14.96", "12.43")
-    api.on(order, "returns", items=[one(item, quantity=2)])
-    assert pick(api.stock(item), "quantity value") == (3, "22.44")
+    sent.post("arrivals", one(item))
+    [at_source] = read_all(api, "write-offs", item)
+    [at_destination] = api.get(url)["write_offs"]
+    assert pick(at_source, "location lost_in_transit value") == ("main", 3, "9.00")
+    assert pick(at_destination, "lost_incoming lost_incoming_value value") == (3, "9.00", "0.00")
 
 
 @pytest.mark.usefixtures("chain")
@@ -226,8 +172,8 @@ def test_the_comparison_includes_today_at_a_shop_whose_day_is_ahead(api, travel)
     )
 
 
-def test_a_stock_without_a_value_is_estimated_at_the_suppliers_price(api):
+def test_a_stock_without_a_cost_has_the_suppliers_price(api):
     item = new_item(on_hand=3)
     supplier = api.call("POST", "/suppliers", name=shops.new_key())["name"]
     api.call("PATCH", f"/products/{item['product_id']}", supplier=supplier, purchase_cost="1.2345")
-    assert [pick(line, "value estimated") for line in read_all(api, "inventory", item)] == [("3.70", True)]
+    assert [pick(line, "value estimated") for line in read_all(api, "inventory", item)] == [("3.70", False)]

@@ -50,7 +50,7 @@ def test_goods_are_unsold_if_they_were_there_all_the_time_and_nobody_bought_them
     monkeypatch.setattr(sales_sums, "Reading", readings := Mock(wraps=sales_sums.Reading))
     assert read("days=7") == at_main
     assert readings.call_count == 1, "the pages share their sales"
-    assert read("days=7&location=north") == {("sold", "north", 5, "15.00", False)}
+    assert read("days=7&location=north") == {("sold", "north", 5, "11.67", False)}, "10 at 2.00, 5 at 3.00"
     assert read("days=7&location=all") == at_main | {("moved", "north", 3, None, False)}
     assert read("days=30") == set()
     table = app.test_client().get("/stocks/reports/unsold?days=7", headers={"Accept": "text/csv"})

@@ -29,6 +29,7 @@ from store_manager.services.requests.idempotency_keys import derive_id
 from store_manager.services.requests.optimistic_locking import EXISTING
 from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances
+from store_manager.services.valuation import shown_values
 from tests.support.mocked_services import ID, NOW, ORDER, PRODUCT, ROW, serve, serve_orders
 
 if TYPE_CHECKING:
@@ -38,6 +39,11 @@ if TYPE_CHECKING:
 
 STOCK = Stock(product_id=ID, on_hand=56, reserved=2, version=17, updated_at=NOW)
 USER = User(user_id=ID, name="Jane Doe", email="jd@example.ca", created_at=NOW, updated_at=NOW, version=5)
+
+
+@pytest.fixture(autouse=True)
+def _stocks_have_no_value(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(shown_values, "value_stocks", list)
 
 
 def test_a_list_has_twenty_entries_unless_the_caller_says_otherwise(
