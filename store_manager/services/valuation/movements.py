@@ -154,7 +154,7 @@ class Reader:
             self._history.get, range(found.sequence + 1, min(found.sequence + 2, self._history.stock.version) + 1)
         )
         is_for_reversal = any(one.consignment_id and one.operation_id == found.operation_id for one in following)
-        return next(counts, None) if is_for_reversal else None
+        return next((count for count in counts if count_units(count) < 0), None) if is_for_reversal else None
 
     # Orders
 
