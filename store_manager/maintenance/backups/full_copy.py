@@ -23,9 +23,10 @@ from store_manager.dao.conditional import retry_until_response
 from store_manager.maintenance.audit.claims import PRODUCTS, USERS
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.maintenance.backups.purchasing import CopiedConsignments
-from store_manager.maintenance.backups.tables import NEW_INDEXES, NEW_MIGRATIONS
+from store_manager.maintenance.backups.tables import CLOSED, NEW_INDEXES, NEW_MIGRATIONS
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ResourceState
+from store_manager.models.month_closings import ClosingAction
 from store_manager.models.order_money import Entry
 from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT, stock_id_of
@@ -42,10 +43,14 @@ if TYPE_CHECKING:
     from store_manager.maintenance.backups.files import Writer
 
 BEFORE_THE_ORDERS = (
-    *("schema_migrations", "recovery_marks", "batches", "changes", "location_sums", "sales_sums", "large_sales_sums"),
+    *("schema_migrations", "month_closings", *CLOSED),
+    *("recovery_marks", "batches", "changes", "location_sums", "sales_sums", "large_sales_sums"),
     *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger", "order_addresses"),
 )
-"""Each of these tables is read before the tables whose changes it records. All others are read after the orders."""
+"""Each of these tables is read before the tables whose changes it records. All others are read after the orders.
+
+So the copy has all figures of its closings, and all movements and bookings that they have read.
+"""
 
 MAX_ROUNDS = 50
 
@@ -84,9 +89,11 @@ class StoreCopy:
         self._stale_orders: set[UUID] = set()
         self._stale_cards: set[UUID] = set()
         self._new_migrations: list[RowCopy] = []
+        self._closings: dict[UUID, RowCopy] = {}
         self._consignments = CopiedConsignments(self._is_recent)
         self._observers: dict[str, Callable[[Any, list[RowCopy]], None]] = {
             "schema_migrations": self._note_migrations,
+            "month_closings": self._note_closings,
             "shifts": self._note_shift,
             "gift_cards": self._note_card,
             "stocks": self._note_stock,
@@ -139,6 +146,8 @@ class StoreCopy:
         if table == "schema_migrations":
             self._new_migrations += [row for row in rows if row.values["name"] in NEW_MIGRATIONS]
             rows = [row for row in rows if row.values["name"] not in NEW_MIGRATIONS]
+        if table in CLOSED and key[0] not in self._closings:  # it has failed, or was not made yet
+            return
         if table == "stock_ledger":  # later movements are in the copy of the stock, or happened after it
             rows = [row for row in rows if row.values["sequence"] <= self._stocks[key[0]].drained]
         if table == "invoices":  # the marks of the bookings are read last, so they may name later invoices
@@ -151,6 +160,10 @@ class StoreCopy:
     def _note_migrations(self, _key: object, rows: list[RowCopy]) -> None:
         ended = (row.values for row in rows if "ended_at" in row.values)
         self._writer.manifest.migrations |= {one["name"]: one["checksum"] for one in ended}
+
+    def _note_closings(self, _key: object, rows: list[RowCopy]) -> None:
+        closings = (row for row in rows if row.values["action"] == ClosingAction.CLOSED)
+        self._closings |= {row.values["closing_id"]: row for row in closings}
 
     def _note_shift(self, key: tuple[str, int], rows: list[RowCopy]) -> None:
         self._need_shift(*key)

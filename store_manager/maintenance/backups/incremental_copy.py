@@ -24,7 +24,7 @@ from store_manager.dao import shifts as shift_rows
 from store_manager.dao.table_copies import TableCopier
 from store_manager.maintenance.backups import incremental_changes, recent_intents, tables
 from store_manager.maintenance.backups.full_copy import CopiedStock, StoreCopy
-from store_manager.models import GiftCard, Product
+from store_manager.models import ClosedMoney, ClosedStock, GiftCard, Product
 from store_manager.models.batches import BatchLine
 from store_manager.models.claims import ResourceState
 from store_manager.models.intents import Scope
@@ -62,7 +62,7 @@ LISTS = (
 )
 
 REPLACED = ("orders", "consignments", "stocks", "shifts", "gift_cards", "invoice_pins", "batches", *LISTS)
-ADDED = ("order_intents", "changes", "journal", "stock_ledger", "invoices")
+ADDED = ("order_intents", "changes", "journal", "stock_ledger", "invoices", *tables.CLOSED)
 INCREMENTAL = frozenset({*REPLACED, *ADDED})
 """Every other table is copied whole, except for the sums."""
 
@@ -209,8 +209,19 @@ class IncrementCopy(StoreCopy):
                 lambda key: self._read_archived(*key), [(one,) for one in self._stocks]
             ),
             "invoices": self._read_invoices,
+            "closed_stock": partial(self._read_closed, ClosedStock),
+            "closed_money": partial(self._read_closed, ClosedMoney),
         }
         return readers[table]()
+
+    def _read_closed(self, model: type[StoreModel]) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
+        """Yield the partitions of the closings that were made since the last backup."""
+        new = {closing_id for closing_id, row in self._closings.items() if self._is_new(row)}
+        names = model.partition_key_names()
+        for row in TableCopier(model, names, is_owned=False).scan_first_rows() if new else ():
+            if row.values["closing_id"] in new:
+                key = tuple(row.values[name] for name in names)
+                yield key, list(self._tables[model.__table_name__].read(key))
 
     def _read_journal(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         read = self._tables["journal"].read

@@ -26,11 +26,13 @@ from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.backups import files, rolling_forward, tables, undeclared_data
 from store_manager.maintenance.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
+from store_manager.models import Valuation
 from store_manager.schema import fences, migrations, syncs
+from store_manager.schema.own_tables import NOT_NEEDED
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.events import watermark
-from store_manager.services.system import backup_records, restores
+from store_manager.services.system import backup_records, restores, upgrades
 from store_manager.services.system.backup_records import RESTORING
 from store_manager.services.till_records import uploads
 from store_manager.utils.clock_records import to_moment
@@ -48,6 +50,8 @@ MAX_BATCH_BYTES = 16_000
 
 PARALLEL_BATCHES = 32
 """About 0.5 MB are on their way. A node with 512 MB of heap accepts 12 MB from one client before it pushes back."""
+
+PAID_COSTS = "column:stocks.amount"
 
 BOOKINGS = ("orders", "stocks")
 """The tables whose rows are judged by the release that has written them."""
@@ -83,7 +87,7 @@ class Restore:
         self.manifest = files.verify(backup)
         if self.manifest.previous:
             raise BackupInvalid(f"{backup} is an increment, and was not merged with the backups that it needs")
-        self._require_known_schema(set(skipped), confirmed)
+        self._require_known_schema(self._require_paid_costs(set(skipped)), confirmed)
         self._require_empty()
 
     def run(
@@ -95,6 +99,7 @@ class Restore:
         on_progress("tables", 0)
         self._require_empty()  # the operator may have taken long to answer
         # Empty tables too: a tombstone would hide a restored row. The table with the mark comes last.
+        self._truncate({Valuation.__table_name__} & tables.list_present(self._database).keys())  # versions will repeat
         self._truncate(sorted(self._list_present() - {"schema_migrations"}, key=lambda name: name == "store_facts"))
         syncs.sync(self._database, self._settings, options=options)
         self._truncate(["schema_migrations", "schema_marks", "store_facts"])  # the backup says what was migrated
@@ -122,6 +127,25 @@ class Restore:
         uploads.await_tills()
         metadata_rows.record(RESTORING, "")
         return Restored(valid, members, wrong)
+
+    def _require_paid_costs(self, skipped: set[str]) -> set[str]:
+        """Refuse what an older release has saved of an upgraded store. Return the other `skipped` names."""
+        if not self._is_too_new_for_its_maker():
+            return skipped
+        if PAID_COSTS not in skipped:
+            raise BackupInvalid(
+                f"Version {self.manifest.version} made this backup after the upgrade to {upgrades.RELEASE}, so it "
+                "lacks the closed months, and what was paid for goods since then. Restore a backup of the newer "
+                f"version. To restore with wrong stock values, use {_name_options([PAID_COSTS])}"
+            )
+        return skipped - {PAID_COSTS}
+
+    def _is_too_new_for_its_maker(self) -> bool:
+        if not self.manifest.version.startswith("1.") or upgrades.MIGRATION not in self.manifest.migrations:
+            return False
+        rows = {values["name"]: values for _, values, _, _ in self._read_rows(("store_facts", "schema_migrations"))}
+        has_fence = bool(rows.get(upgrades.OLDEST_RELEASE, {}).get("value"))
+        return has_fence or rows[upgrades.MIGRATION]["outcome"] == NOT_NEEDED
 
     def _require_known_schema(self, skipped: set[str], confirmed: Collection[str]) -> None:
         known = {one.name: one.checksum for one in migrations.read_all(self._settings, None)}

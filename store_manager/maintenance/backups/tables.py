@@ -21,6 +21,9 @@ SUMS = frozenset({"sales_sums", "large_sales_sums", "location_sums", "journal_su
 MAINTENANCE = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrations"}
 """The tables that have rows even in a store that nobody has used."""
 
+CLOSED = ("closed_stock", "closed_money")
+"""The figures of closings. They count only with their row of `month_closings`, and never change afterwards."""
+
 LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange, Valuation)
 """These describe the cluster, its servers and their running calls, or are made again from the restored stocks."""
 

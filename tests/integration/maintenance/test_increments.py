@@ -12,6 +12,7 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.maintenance.backups import encryption, fetching, incremental_copy, saving
 from store_manager.maintenance.backups.errors import BackupInvalid
+from store_manager.maintenance.backups.tables import CLOSED
 from store_manager.models.parties import Party
 from store_manager.services.customers import erasures
 from store_manager.services.money import books, gift_cards, shifts
@@ -83,7 +84,7 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     with crashes.crash_in(books, "record_booking"):
         sell(product, counter)
     assert chain.save()
-    assert chain.saved.manifest.columns.keys() >= incremental_copy.INCREMENTAL - {"consignments", "batches"}
+    assert chain.saved.manifest.columns.keys() >= incremental_copy.INCREMENTAL - {"consignments", "batches", *CLOSED}
     assert f"orders {untouched}" not in chain.saved.manifest.editions
 
     gift_cards.issue()

@@ -8,6 +8,7 @@ from decimal import Decimal
 from tests.support.formats.releases import HISTORIES, is_at_least
 
 MISSING = "<missing>"
+UNRELEASED = "Unreleased"
 
 
 @dataclass(frozen=True)
@@ -16,10 +17,30 @@ class Change:
 
     release: str
     places: str
-    """A pattern for an address, a space and the way to a field, such as `/orders?limit=100 .orders.3.total`."""
+    """A pattern for an address, a space and the way to a field, such as `/orders?limit=100 .orders.3.total`.
+
+    The address of a stock has its SKU, and so has the way to a margin.
+    """
     sentence: str
     """The words of `CHANGELOG.md` that announce it."""
 
+
+AVERAGED = "(tea|Can|RARE)"
+"""These have had late freight, or a delivery on the day of a sale. The other products must keep their values."""
+
+RECOMPUTED = (
+    rf"/stocks/{AVERAGED}(/locations)? (\.stocks\.\d)?\.(value|average_cost)",
+    rf"/stocks/({AVERAGED}|Mug)/movements\S+ \.movements\.\d+\.value_delta",  # the mugs' first cost reaches back
+    r"/stocks(\?limit=100|/reports/inventory) \.stocks\.\d+\.(value|in_transit_value)",
+    r"/stocks/reports/value \.(categories\.[01]\.|total_)(at_cost|in_transit)",
+    r"/stocks/reports/write-offs\S+ \.write_offs\.0\.(damaged_)?value",
+    r"/stocks/reports/roll-forward\S+ \.(transfers|cost_of_sales|losses|closing)",
+    r"/orders/reports/journal\S+include=stock \.lines.*",
+    r"/orders/reports/journal\S+include=stock \.balances\.(inventory|goods_received|cost_of_goods_sold) .*",
+    r"/orders/reports/journal\S+include=stock \.balances\.(goods_in_transit|stock_transfers|stock_losses) .*",
+    rf"/orders/reports/margins\S+ \.margins\.{AVERAGED}\.(cost|margin|percent|written_off)",
+    r"/orders/reports/locations\S+ \.locations\.\d\.margin",
+)
 
 CHANGES = (
     Change(
@@ -52,21 +73,40 @@ CHANGES = (
         r"/orders/reports/journal\S+include=stock \.(lines.*|balances\.stock_(surpluses|revaluations) .*)",
         "The accountant's page, the roll-forward and the journal show them as [`initial_stock`]",
     ),
+    Change(
+        UNRELEASED,
+        "|".join(RECOMPUTED),
+        "Past figures of the stock and of the margins can differ, because earlier months are recomputed.",
+    ),
+    Change(
+        UNRELEASED,
+        r"/stocks/\S+ (\.movements\.\d+\.(opening|correction)_value|\.booked_late)",
+        "The fields `opening_value`, `correction_value` and `booked_late` are always null.",
+    ),
 )
 
 
 def list_differences(client, store, shown):
     """Return each place whose value has changed without an excuse, with the release's value and today's."""
     release = HISTORIES[store.name].release
-    excused = [change.places for change in CHANGES if not is_at_least(release, change.release)]
+    later = [change for change in CHANGES if change.release == UNRELEASED or not is_at_least(release, change.release)]
+    skus = {key: sku for sku, key in store.ids.items()}
     differences = []
     for path, before in shown.items():
         response = client.get(path)
         now = response.json if response.is_json else response.data.decode()
-        differences += _compare(f"{path} ", before, now)
+        place = re.sub(r"(?<=^/stocks/)[\w-]+", lambda found: skus.get(found[0], found[0]), path)
+        if path.startswith("/orders/reports/margins"):  # another cost can change their order
+            differences += _compare(f"{place} ", _name_margins(before), _name_margins(now))
+        else:
+            differences += _compare(f"{place} ", before, now)
         if path.endswith("include=stock"):  # where its lines are excused, most accounts must still agree
-            differences += _compare(f"{path} .balances", _sum_accounts(before), _sum_accounts(now))
-    return [found for found in differences if not any(re.fullmatch(places, found[0]) for places in excused)]
+            differences += _compare(f"{place} .balances", _sum_accounts(before), _sum_accounts(now))
+    return [found for found in differences if not any(re.fullmatch(change.places, found[0]) for change in later)]
+
+
+def _name_margins(report):
+    return report | {"margins": {margin["sku"]: margin for margin in report["margins"]}, "rows": len(report["margins"])}
 
 
 def _sum_accounts(journal):

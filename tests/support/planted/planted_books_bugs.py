@@ -1,39 +1,36 @@
-"""Bugs by which stock value once leaked, each with an action that meets it, the guard's words and the audit's code."""
+"""Bugs that leave a wrong valuation of a product that gets a delivery, each with the words of the audit."""
 
-from store_manager.maintenance.audit.findings import Code
-from store_manager.models import order_values
-from store_manager.services.orders import return_costs
-from store_manager.services.reports import write_offs
-from store_manager.services.stock import balances, value_rules
-from store_manager.services.stock.flows import Flow
+from store_manager.dao import valuations as valuation_rows
+from store_manager.services.valuation import packing, rules
+from store_manager.services.valuation.ledgers import Ledger
 
 
-def reverse_the_products_own_cost(planted):
-    planted.setattr(return_costs, "at_average", lambda order: order)
-    planted.setattr(order_values, "_value_at_line_costs", lambda *_: {})
+def note_no_change(planted):
+    planted.setattr(valuation_rows, "note_change", lambda *_: None)
 
 
-def never_reverse_a_write_off(planted):
-    planted.setattr(value_rules, "_finds_units", lambda _: False)
+def lose_a_stored_move(planted):
+    def unpack_less(text):
+        ledger = unpack(text)
+        ledger.moves.pop()
+        return ledger
+
+    unpack = Ledger.unpack
+    planted.setattr(Ledger, "unpack", unpack_less)
 
 
-def let_goods_leave_unseen(planted):
-    class WithoutCorrections:
-        LOSSES, MAY_TURN_UP = write_offs.flows.LOSSES, write_offs.flows.MAY_TURN_UP
+def round_costs_to_cents(planted):
+    planted.setattr(rules, "divide", lambda fine, units: fine // units // rules.FINE * rules.FINE)
 
-        @staticmethod
-        def split_since(*given):
-            for movement, parts in split_since(*given):
-                yield movement, {flow: part for flow, part in parts.items() if flow is not Flow.CORRECTED}
 
-    split_since = write_offs.flows.split_since
-    planted.setattr(balances, "ADDING_REASONS", ())
-    planted.setattr(write_offs, "flows", WithoutCorrections)
+def lose_an_entry(planted):
+    pack = packing.pack_books
+    planted.setattr(packing, "pack_books", lambda before, entries, **more: pack(before, entries[1:], **more))
 
 
 BUGS = [
-    (reverse_the_products_own_cost, "take_back_without_receipt", "the margins do not", Code.COST_OF_SALES_WRONG),
-    (never_reverse_a_write_off, "count_by_mistake", "as a surplus", Code.STOCK_BOOKS_WRONG),
-    (never_reverse_a_write_off, "sell_before_a_count", "both a loss and a cost", None),
-    (let_goods_leave_unseen, "correct", "not the write-offs", Code.STOCK_BOOKS_WRONG),
+    (note_no_change, "lacks a change of its cost"),
+    (lose_a_stored_move, "other sums"),
+    (round_costs_to_cents, "other costs"),
+    (lose_an_entry, "other books"),
 ]

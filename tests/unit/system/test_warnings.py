@@ -7,10 +7,7 @@ import pytest
 from tests.support import warnings
 from tests.support.warnings import census
 
-OF_STOCK_VALUE = {
-    *("VALUE_WRONG", "VALUE_UNEXPLAINED", "STOCK_BOOKS_WRONG", "COST_OF_SALES_WRONG"),
-    "late_cost_out_of_reach",
-}
+OF_STOCK_VALUE = {"VALUE_WRONG", "STOCK_BOOKS_WRONG", "VALUATION_WRONG", "CLOSED_STOCK_WRONG"}
 """Only the tests of the stock's value produce these."""
 
 
