@@ -21,6 +21,12 @@ def test_the_store_offers_what_is_on_the_shelf_and_keeps_the_books_of_an_account
     assert find_wrong() == []
 
 
+@pytest.mark.parametrize("seed", [1, 2, 13, 19, 25])
+def test_the_books_are_those_of_a_daily_average_with_any_source_of_the_cost(app, database, seed):
+    """The odd seeds close the first month."""
+    shelf_stories.play(shelf_stories.draw(seed), app, database)
+
+
 @pytest.fixture
 def staff(settings, database, chain):  # noqa: ARG001
     """Its shelf has one unit, which was counted."""

@@ -96,7 +96,15 @@ def draw(seed: int) -> Story:
     if day_is_named == "at once" and seed % 2 == 0:  # the owner moves the day, or clears it
         move = partial(Staff.name_the_last_day_of_set_up, day=random.choice([None, *DAYS[:-1]]))
         insert(random.randrange(len(steps) * 3 // 4, len(steps)), 0, move)
+    elif day_is_named == "at once":
+        insert([step.day for step in steps].index(START_OF_MONTH), 0, _close_the_month)
     return Story(costs, steps)
+
+
+def _close_the_month(staff: Staff) -> None:
+    pages = {location: _read_page(staff, DAYS[0], END_OF_MONTH, location) for location in (*LOCATIONS, "all")}
+    staff.post("/journal/closings", month=f"{END_OF_MONTH:%Y-%m}")
+    staff.closed_pages = pages
 
 
 def play(story: Story, app: Flask, database: Database) -> Staff:
@@ -162,10 +170,17 @@ def _judge_page(staff: Staff, last: date, location: str) -> dict[str, int]:
 
 
 def _judge_months(staff: Staff) -> None:
-    """The first month and the whole story are predicted, and the second month must be their difference."""
+    """The first month and the whole story are predicted, and the second month must be their difference.
+
+    If the first month was closed, it must be as it was then.
+    """
     for location in (*LOCATIONS, "all"):
         whole = _judge_page(staff, DAYS[-1], location)
-        first = _judge_page(staff, END_OF_MONTH, location)
+        if staff.closed_pages:
+            first = _read_page(staff, DAYS[0], END_OF_MONTH, location)
+            assert first == staff.closed_pages[location], "a closed month has changed"
+        else:
+            first = _judge_page(staff, END_OF_MONTH, location)
         second = _read_page(staff, START_OF_MONTH, DAYS[-1], location)
         expected = {line: whole[line] - first[line] for line in _FLOWS}
         assert second == whole | expected | {"opening_stock": first["closing_stock"]}, "the months do not add up"

@@ -88,6 +88,8 @@ class Staff:
         self.costs = costs
         self.accountant = Accountant()
         self.requests_sent = 0
+        self.closed_pages = {}
+        """The accountant's page of each location, as it was when its month was closed."""
         self.has_handed_over_late = False
         """Whether goods have left after the day of their order, whose cost the margins take."""
         self.key = self.post("/products", sku=self.sku, name=self.sku, price=PRICE)["product_id"]
