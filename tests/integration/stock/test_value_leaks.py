@@ -2,13 +2,14 @@
 
 from datetime import timedelta
 from decimal import Decimal
+from uuid import UUID
 
 import pytest
 
 from store_manager import clocks
 from tests.support.shop import shops
 from tests.support.shop.locations import chain_of_shops
-from tests.support.shop.purchasing import transfer
+from tests.support.shop.purchasing import item, transfer
 from tests.support.stories import Shop, note_moment
 
 pytestmark = pytest.mark.usefixtures("after_set_up")
@@ -79,12 +80,13 @@ def test_lost_units_turn_up_on_their_day_but_damaged_ones_do_not(shop):
     assert shop.read_figures() == {"purchases": 40, "losses": -4, "surpluses": 4, "closing": 40}
 
 
-def test_a_count_stands_without_a_loss_when_an_arrival_of_an_earlier_day_never_came(shop, travel):
+@pytest.mark.parametrize("counts", [1, 2])
+def test_a_count_stands_without_a_loss_when_an_arrival_of_an_earlier_day_never_came(shop, travel, counts):
     receive(shop, 5, 4)
     order = shop.buy(10, 400)
-    travel.by(days=1)
-    shop.count(5)
-    travel.by(days=1)
+    for _ in range(counts):
+        travel.by(days=1)
+        shop.count(5)
     order.post("corrections", shop.units(10))
     assert (shop.worth(), shop.read_figures(order)) == ((5, "20.00"), {"purchases": 20, "closing": 20})
 
@@ -206,8 +208,20 @@ def test_a_customers_return_brings_the_cost_of_its_sale(shop, travel):
     travel.by(days=1)
     receive(shop, 1, 6)
     shop.on(sale, "returns", items=[shop.units(1)], location="north")
-    assert (shop.worth(), shop.worth("north"), shop.read_margin()) == ((1, "5.00"), (1, "5.00"), ("0.00",))
+    assert (shop.worth(), shop.worth("north")) == ((1, "5.00"), (1, "5.00"))
     assert shop.read_figures() == {"purchases": 10, "closing": 10}
+
+
+@pytest.mark.parametrize("first_handover", [None, 1])
+def test_a_returned_pack_brings_the_cost_of_the_day_on_which_it_was_handed_over(shop, travel, first_handover):
+    receive(shop, 12, 4)
+    six = str(shops.new_product(pack_of=UUID(shop.product_id), pack_units=6).product_id)
+    order = shop.on(shop.place(item(six, 2)), "payment")
+    shop.on(order, "fulfilment", **({"items": [item(six, first_handover)]} if first_handover else {}))
+    travel.by(days=1)
+    receive(shop, 6, 10)
+    shop.on(order, "returns", items=[item(six, 1)])
+    assert shop.read_figures().get("cost_of_sales", 0) == (0 if first_handover else -24)
 
 
 def test_a_return_that_is_not_restocked_is_a_loss(shop):

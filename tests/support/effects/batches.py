@@ -148,6 +148,12 @@ def counts(shop):
     return batch("counts", {"sku": f"{shop.word}-1", "quantity": 1}, vary, f"{url}/movements")
 
 
+@case("batch_counts")
+def previewed_counts(shop):
+    lines = [{"product_id": shop.product(5, cost=2), "quantity": 1}]
+    return Call("/batches/counts?preview=true", {"lines": lines}, {"?with_differences": "true"}, only=("lines",))
+
+
 @case("batch_adjustments")
 def adjustments(shop):
     line = {"product_id": shop.product(5), "delta": 1, "reason": "RECEIVED"}

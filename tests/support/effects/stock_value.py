@@ -1,7 +1,6 @@
 """Stocks by location, their value, and the reports on it."""
 
 from datetime import timedelta
-from functools import partial
 from unittest.mock import patch
 
 from store_manager import clocks
@@ -17,6 +16,7 @@ def stocked_twice(shop):
     shop.enter_context(chain_of_shops())
     product_id = shop.product(5, cost=2)
     for location, received, units in (("main", 4, 6), ("north", 9, 3)):
+        shop.send("PATCH", f"/locations/{location}", {"set_up_until": LONG_AGO})
         shop.send(
             "POST", f"/stocks/{product_id}/adjustments?location={location}", {"delta": received, "reason": "RECEIVED"}
         )
@@ -119,7 +119,8 @@ def period_of(product_id):
 
 
 def other_periods(shop):
-    return {"?product_id": shop.product(), "?from": day(3), "?to": day(-3)}
+    only_by_event = Refused("booking", "REQUEST_INVALID")
+    return {"?product_id": shop.product(), "?from": day(3), "?to": day(-3), "?dates": only_by_event}
 
 
 @case("report_roll_forward")
@@ -144,15 +145,3 @@ def roll_forward_movements(shop):
     call = shop.pages(url, other_periods(shop) | vary)
     call.only = ("movements",)
     return call
-
-
-def counted_late(shop, report):
-    """Return a report on a day before the booking of a count."""
-    line = {"product_id": (late := shop.product(cost=2)), "quantity": 1, "counted_at": f"{day(-2)}T12:00:00Z"}
-    shop.send("POST", "/batches/counts", {"lines": [line]})
-    url = f"/stocks/reports/roll-forward{report}?product_id={late}&from={day(-3)}&to={day(-1)}"
-    return Call(url, vary={"?dates": "event"})
-
-
-for name in ("", "/stocks", "/movements"):
-    case(f"report_roll_forward{name.replace('/', '_')}")(partial(counted_late, report=name))

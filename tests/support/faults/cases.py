@@ -281,6 +281,13 @@ def return_items(shop):
     return Call(shop.order(*products, steps=sales.FULFILLED) + "/returns", units(*products))
 
 
+@case("return_items-damaged")
+def return_damaged_and_good_units(shop):
+    product_id = shop.product(9, cost=AWKWARD_COST)
+    items = [{"product_id": product_id, "quantity": 1, "restock": restock} for restock in (True, False)]
+    return Call(shop.order(product_id, steps=sales.FULFILLED) + "/returns", {"items": items})
+
+
 @case("exchange_items")
 def exchange(shop):
     url, body = sales.plain_call("exchange_items", shop, shop.product(9, cost=AWKWARD_COST))
