@@ -4,7 +4,7 @@ import { CustomerName } from "../../shared/orders/labels.js";
 import { splitPickup } from "../../shared/orders/pickup.js";
 import { listUntracked } from "../../shared/orders/untracked.js";
 import { call } from "../../ui/api.js";
-import { dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
+import { date, dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
@@ -246,23 +246,34 @@ async function readDebts() {
       };
 }
 
-/** Ask the owner of a new shop or location for the last day of its set-up. @returns {Promise<Task | null>} */
+/** Tell the owner when a set-up ends unless they choose a day. @returns {Promise<Task | null>} */
 async function readSetUp() {
   const { locations } = await call("GET", "/locations", { query: { needs_set_up_until: true } });
-  const links = locations
-    .filter(maySetUp)
-    .map(({ location, name }) =>
-      h(
-        "a",
-        { key: location, class: "button quiet", href: href("settings", "locations", location) },
-        isChain() ? t("set_up_link_of", { name }) : t("set_up_link"),
-      ),
-    );
+  const own = locations.filter(maySetUp);
+  const links = own.map(({ location, name }) =>
+    h(
+      "a",
+      { key: location, class: "button quiet", href: href("settings", "locations", location) },
+      isChain() ? t("set_up_link_of", { name }) : t("set_up_link"),
+    ),
+  );
+  const ends = own.map(({ name, last_set_up_day }) =>
+    t(isChain() ? "set_up_ends_of" : "set_up_ends", { name, day: date(last_set_up_day) }),
+  );
   const text = [
     h("p", null, h("strong", null, t("set_up_question")), " ", t("set_up_text")),
+    h("p", null, ends.join(" ")),
     h("div", { class: "buttons" }, links),
   ];
-  return links.length > 0 ? { title: t("set_up"), text } : null;
+  return own.length > 0 ? { title: t("set_up"), text } : null;
+}
+
+/** Tell the owner of an upgraded shop that its stock has another value. @returns {Promise<Task | null>} */
+async function readMethodChange() {
+  const { last_day, dismissed } = await call("GET", "/journal/method-change/notice");
+  const link = h("a", { class: "button quiet", href: href("reports", "method-change") }, t("method_change_link"));
+  const text = [h("p", null, t("method_change_text")), h("div", { class: "buttons" }, link)];
+  return last_day && !dismissed ? { title: t("method_change"), text } : null;
 }
 
 /** In the order in which Home shows them. @type {Kind[]} */
@@ -274,4 +285,11 @@ export const KINDS = [
   { name: "low", picture: "products", needs: "report_low_stock", read: readLowStock },
   { name: "debts", picture: "customers", needs: "report_debts", read: readDebts, isReadOnce: true },
   { name: "set_up", picture: "setup", needs: "change_location", read: readSetUp, isReadOnce: true },
+  {
+    name: "method_change",
+    picture: "reports",
+    needs: "dismiss_method_change",
+    read: readMethodChange,
+    isReadOnce: true,
+  },
 ];

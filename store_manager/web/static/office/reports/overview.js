@@ -3,6 +3,7 @@
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
+import { MethodChangeLink } from "./method-change.js";
 import { allowedReports, GROUPS } from "./names.js";
 import {
   BestSellersCard,
@@ -32,7 +33,8 @@ export function Overview(scope) {
       .filter((one) => one.group === group)
       .map(({ name, title }) => h("li", null, h("a", { href: scope.addressOf(name), class: "leads-on" }, title)));
     const title = h("h3", null, icon(ICONS[group]), t(`group_${group}`));
-    return entries.length > 0 && h("div", { class: "card report-group" }, title, h("ul", null, entries));
+    const list = h("ul", null, entries, group === "stock" && h(MethodChangeLink, null));
+    return entries.length > 0 && h("div", { class: "card report-group" }, title, list);
   }
   return [
     h(SalesCards, scope),
