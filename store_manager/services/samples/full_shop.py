@@ -32,7 +32,7 @@ from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.samples import first_start, offers, supply
 from store_manager.services.samples.catalogue import CUSTOMERS, PACK, PACK_BASE, Article, list_articles
-from store_manager.services.shop import presets, shop
+from store_manager.services.shop import locations, presets, shop
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -98,6 +98,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     """
     yield _set_up_shop(currency)
     opened_at = clocks.now() - timedelta(days=DAYS + 1)  # the stock is counted before the first sale
+    opening_day = clocks.day_of(opened_at, timezone)
     _prepare_electronics(currency)
     yield from first_start.load(currency, opened_at)
     articles = list_articles()
@@ -115,6 +116,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     now = clocks.now()
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
     if not _has_own_data(found):
+        locations.change(MAIN, {"set_up_until": opening_day}, timezone)  # later counts show losses
         yield offers.switch_on(found, currency, opened_at)
         accounts.set_terms(customers[-1], TRADE_LIMIT)
         users.change(customers[-1], dict(TRADE_ADDRESS), None)
@@ -122,7 +124,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         yield offers.add_tiers(found, (customers[3], customers[-1]), now)
     if is_chain:
         at_branches = plan_branch_sales(planned)
-        yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found, opened_at)
+        yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found, opened_at, opening_day)
         yield supply.send_transfer(found, currency)
         planned += at_branches
     yield supply.order_goods(found, currency)

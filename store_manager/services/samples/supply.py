@@ -25,7 +25,7 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
-    from datetime import datetime
+    from datetime import date, datetime
     from uuid import UUID
 
     from store_manager.models.consignments import Consignment
@@ -55,12 +55,15 @@ def order_goods(found: Mapping[str, Product], currency: str) -> str:
 
 
 def open_branches(
-    first_counts: Mapping[str, Mapping[str, int]], found: Mapping[str, Product], counted_at: datetime
+    first_counts: Mapping[str, Mapping[str, int]],
+    found: Mapping[str, Product],
+    counted_at: datetime,
+    set_up_until: date,
 ) -> str:
-    """Add the other shops, each with a till and its first counts by SKU."""
+    """Add the other shops, each with a till, its first counts by SKU, and a set-up that is over."""
     for location, details in BRANCHES.items():
         if shop.read(serial=True).find_location(location) is None:
-            locations.create({"location": location, **details})
+            locations.create({"location": location, "set_up_until": set_up_until, **details})
         if shop.read().location_of_till(location) != location:
             shop.update(partial(_add_till, location))
         counts = [

@@ -17,7 +17,7 @@ from store_manager.services.shop.values import Location, Shop
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from datetime import date, tzinfo
+    from datetime import tzinfo
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -144,23 +144,25 @@ def change(text: str, changes: dict[str, Any], timezone: tzinfo = UTC) -> Change
 
     Raises `NotFound`, `RequestInvalid`, and as `set_up_days.require_allowed`.
     """
-    former_day: date | None = None
+    former = shop.current()
 
     def apply(before: Shop) -> Shop:
-        nonlocal former_day
+        nonlocal former
+        former = before
         present = get(text, before)
-        former_day = present.set_up_until
         given = Location.from_json({"location": present.location, "name": present.name, **changes})
         if given.closed and given.location == MAIN:
             raise field_error("closed", "must be false for the main location: requests without a location use it")
         changed = replace(present, **{name: getattr(given, name) for name in changes})
-        set_up_days.require_allowed(former_day, changed, timezone)
+        set_up_days.require_allowed(present.set_up_until, changed, timezone)
         if not before.locations and changes.keys() == {"set_up_until"}:
             return replace(before, sole_set_up_until=changed.set_up_until)
         return _with_location(before, changed)
 
-    location = get(text, shop.update(apply, partial(set_up_days.describe_change, clean_code(text))))
-    return ChangedLocation(location, set_up_days.changes_the_past(former_day, location, timezone))
+    code = clean_code(text)
+    after = shop.update(apply, partial(set_up_days.describe_change, code))
+    changes_the_past = set_up_days.changes_the_past(code, former, after, timezone_of(MAIN, timezone))
+    return ChangedLocation(get(code, after), changes_the_past)
 
 
 def _with_location(settings: Shop, location: Location) -> Shop:

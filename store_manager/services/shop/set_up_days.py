@@ -1,4 +1,4 @@
-"""The last day of a location's set-up: who may choose which day, how that is listed, and whom to ask for it.
+"""The last day of a location's set-up: which day applies, who may choose another, and how that is listed.
 
 What is counted off until that day is no loss, so a late day could hide a theft.
 """
@@ -31,16 +31,16 @@ USUAL_DAYS = 30
 """How many days a set-up lasts unless the owner names its last day."""
 
 MAX_DAYS_AHEAD = 90
-NEW_FOR_WEEKS = 8
-"""How long the owner of a new location is asked for its day."""
-
 
 _opened_at = StoreCache[dict[str, "datetime"]](dict)
 """When each location was added (naive UTC). That never changes."""
 
 
 def list_last_days(settings: Shop, timezone: tzinfo) -> dict[str, date]:
-    """Return the last day of each location's set-up: the owner's choice, or else the location's 30th day."""
+    """Return the last day of each location's set-up: the owner's choice, or else the location's 30th day.
+
+    `timezone` is that of the main location.
+    """
     return {
         one.location: one.set_up_until
         or clocks.day_of(_find_opening_time(one.location, settings), timezone) + timedelta(days=USUAL_DAYS - 1)
@@ -76,12 +76,13 @@ def require_allowed(former: date | None, location: Location, timezone: tzinfo) -
         raise field_error("set_up_until", f"must be at most {MAX_DAYS_AHEAD} days ahead: {latest} or earlier")
 
 
-def changes_the_past(former: date | None, location: Location, timezone: tzinfo) -> bool:
-    """Tell whether what is booked already may be read differently, now that the location's day replaces `former`."""
-    day = location.set_up_until
-    if day is None or former is None:  # a location without a day has other rules from its beginning
-        return day != former
-    return day != former and min(day, former) < _today_at(location, timezone)
+def changes_the_past(code: str, before: Shop, after: Shop, timezone: tzinfo) -> bool:
+    """Tell whether a change of the settings moves a past day into or out of a location's set-up.
+
+    `timezone` is that of the main location.
+    """
+    former, day = (list_last_days(settings, timezone)[code] for settings in (before, after))
+    return day != former and min(day, former) < clocks.day_of(clocks.now(), timezone)
 
 
 def _today_at(location: Location, timezone: tzinfo) -> date:
@@ -100,18 +101,12 @@ def describe_change(code: str, before: Shop, after: Shop) -> Change | None:
     )
 
 
-def find_awaited(settings: Shop) -> set[str]:
-    """Return the codes of the new, open locations that lack their day."""
-    undated = {one.location for one in settings.all_locations if not (one.set_up_until or one.closed)}
-    if not undated:
-        return set()
-    return undated - _find_existing_at(clocks.now() - timedelta(weeks=NEW_FOR_WEEKS), settings)
+def find_unconfirmed(settings: Shop, timezone: tzinfo) -> set[str]:
+    """Return the codes of the open locations that are in set-up, and whose last day nobody has chosen.
 
-
-def _find_existing_at(moment: datetime, settings: Shop) -> set[str]:
-    """Return the codes of the locations that the store had at a time (naive UTC)."""
-    versions = range(1, settings.version + 1)
-    version = bisect_right(versions, moment, key=lambda number: shop.at_version(number).updated_at or moment)
-    if version == 0 and (metadata_rows.find_creation_time() or moment) > moment:
-        return set()
-    return {one.location for one in shop.at_version(version).all_locations}
+    `timezone` is that of the main location.
+    """
+    today = clocks.day_of(clocks.now(), timezone)
+    last_days = list_last_days(settings, timezone)
+    undated = (one.location for one in settings.all_locations if not (one.set_up_until or one.closed))
+    return {code for code in undated if last_days[code] >= today}

@@ -6,6 +6,7 @@ from decimal import Decimal
 import pytest
 
 from store_manager.services.samples import first_start, full_shop
+from tests.support.audits import find_wrong
 from tests.support.database.keyspaces import reset
 from tests.support.hledger import hledger
 from tests.support.shop.stock_api import Stockroom
@@ -37,3 +38,6 @@ def test_the_samples_result_is_below_its_revenue_and_hledger_agrees(app, databas
     assert hledger(journal, "incomestatement")["Net:"] == f"{page['result']} CAD"
     assert balances["equity:initial_stock"] == f"{page['initial_stock']} CAD"
     assert balances["assets:inventory"] == f"{page['closing_stock']} CAD"
+    assert api.get("/locations?needs_set_up_until=true")["locations"] == []
+    assert page["losses"] == "0.00"
+    assert find_wrong() == []

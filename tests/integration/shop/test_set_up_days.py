@@ -1,9 +1,11 @@
 """The last day of a location's set-up: who sets it, and what keeps it."""
 
 from datetime import UTC, date, datetime, time, timedelta
+from uuid import uuid4
 
 import pytest
 
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.services.shop import set_up_days, shop
 from tests.support.shop.locations import limit_caller, locations_restored
@@ -82,7 +84,7 @@ def test_only_an_owner_changes_the_day_and_others_may_send_it_back(api, monkeypa
     api.call("POST", "/locations", location="east", name="East", set_up_until=DAY, status=403)
     api.call("POST", "/locations", location="east", name="East", set_up_until=None, status=201)
     read = api.call("GET", "/locations/main")
-    del read["location"]
+    del read["location"], read["last_set_up_day"]
     assert api.call("PATCH", "/locations/main", **read | {"phone": "555 0100"})["phone"] == "555 0100"
     assert days_of(api) == {"main": DAY, "east": None}
 
@@ -106,19 +108,22 @@ def test_the_day_is_at_most_90_days_after_the_local_today(api, travel, today):
 
 
 def test_the_response_warns_if_past_periods_may_change(api, today):
+    code = uuid4().hex
+
     def warns(days):
         day = None if days is None else str(today + timedelta(days=days))
-        return "past periods" in api.call("PATCH", "/locations/main", set_up_until=day).get("warning", "")
+        return "past periods" in api.call("PATCH", f"/locations/{code}", set_up_until=day).get("warning", "")
 
-    days = [10, 10, 0, -1, 20, 30, None, None]
-    assert [warns(one) for one in days] == [True, False, False, True, True, False, True, False]
+    api.call("POST", "/locations", location=code, name=code, status=201)
+    days = [10, 10, 0, -1, 20, 30, None, -1, None]
+    assert [warns(one) for one in days] == [False, False, False, True, True, False, False, True, True]
 
 
 def test_the_table_of_locations_ends_with_the_day_and_has_no_column_for_the_warning(api, app):
     api.call("PATCH", "/locations/main", set_up_until=DAY)
     header, main = app.test_client().get("/locations", headers={"Accept": "text/csv"}).text.splitlines()
-    assert header.endswith(",closed,set_up_until")
-    assert main.endswith(f",false,{DAY}")
+    assert header.endswith(",closed,set_up_until,last_set_up_day")
+    assert main.endswith(f",false,{DAY},{DAY}")
 
 
 def test_the_activity_log_shows_each_change_of_the_day_to_those_who_work_there(api, monkeypatch):
@@ -139,16 +144,25 @@ def test_the_activity_log_shows_each_change_of_the_day_to_those_who_work_there(a
     assert changes_of(api, "west") == []
 
 
-def test_a_location_needs_the_day_in_its_first_eight_weeks(api, travel):
-    assert awaited_by(api) == ["main"]
-    travel.by(days=50)
-    for code in ("east", "west", "shut"):
+def test_a_location_is_in_set_up_for_its_first_30_days_unless_it_has_a_day(api, travel):
+    def last_day_of(code):
+        return date.fromisoformat(api.call("GET", f"/locations/{code}")["last_set_up_day"])
+
+    def go_to(days):
+        travel.to(datetime.combine(first_day + timedelta(days=days), time(12)))
+
+    first_day = metadata_rows.find_creation_time().date()
+    east, west, shut = (uuid4().hex for _ in range(3))
+    go_to(29)
+    for code in (east, west, shut):
         api.call("POST", "/locations", location=code, name=code, status=201)
-    api.call("PATCH", "/locations/west", set_up_until=DAY)
-    api.call("PATCH", "/locations/shut", closed=True)
-    assert awaited_by(api) == ["main", "east"]
-    travel.by(days=7)
-    api.call("PATCH", "/locations/east", name="Far East")
-    assert (awaited_by(api), awaited_by(api, "false")) == (["east"], ["main", "west", "shut"])
-    travel.by(days=50)
+    api.call("PATCH", f"/locations/{west}", set_up_until=DAY)
+    api.call("PATCH", f"/locations/{shut}", closed=True)
+    assert awaited_by(api) == ["main", east]
+    go_to(30)
+    api.call("PATCH", f"/locations/{east}", name="Far East")
+    assert (awaited_by(api), awaited_by(api, "false")) == ([east], ["main", west, shut])
+    assert [(last_day_of(code) - first_day).days for code in ("main", east)] == [29, 29 + 29]
+    assert str(last_day_of(west)) == DAY
+    go_to(29 + 30)
     assert awaited_by(api) == []

@@ -24,7 +24,8 @@ export function SetUpDays({ opened }) {
   const [edited, edit] = useState(opened);
   /** @param {Place} place */
   function entry(place) {
-    const day = place.set_up_until ? date(place.set_up_until) : t("no_set_up_day");
+    const lastDay = date(place.last_set_up_day);
+    const day = place.set_up_until ? lastDay : t("usual_set_up_day", { day: lastDay });
     const label = [ui("edit"), t("set_up_until"), isChain() && place.name].filter(Boolean).join(" ");
     return h(
       Entry,
