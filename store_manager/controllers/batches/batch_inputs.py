@@ -83,6 +83,16 @@ COUNT_QUERY = Query(
         "counted_at": TimeField(description="For each `quantity` without its own time. A retry may give another one"),
     },
 )
+STOCKTAKE_QUERY = Query(
+    "StocktakeQuery",
+    {
+        **COUNT_QUERY.model,
+        "with_differences": FlagField(
+            description="With `preview`: each line that would change its stock also has a `difference`", default=False
+        ),
+    },
+    last=("with_differences",),
+)
 
 PRODUCT_NAMES: Fields = {
     "product_id": given_field(Product.column("product_id"), required=False),

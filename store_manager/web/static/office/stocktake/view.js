@@ -2,6 +2,7 @@
 
 import { call } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
+import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
@@ -41,13 +42,15 @@ async function preview(lines, allowsShort) {
     const body = {
       lines: lines.slice(start, start + MAX_BATCH_LINES).map((line) => countOf({ ...line, allowsShort })),
     };
-    const options = { query: { preview: true }, timeoutMs: BATCH_TIMEOUT_MS, body };
+    const options = { query: { preview: true, with_differences: true }, timeoutMs: BATCH_TIMEOUT_MS, body };
     results.push(...(await call("POST", "/batches/counts", options)).lines);
   }
-  return results.map(({ from, to, problem }, index) => ({
+  return results.map(({ from, to, problem, difference }, index) => ({
     product: lines[index].product,
-    before: Number(from?.quantity ?? 0),
+    // Units that were sold ahead are a stock below zero.
+    before: difference ? Number(to?.quantity) - difference.quantity : Number(from?.quantity ?? 0),
     after: Number(to?.quantity ?? 0),
+    difference,
     problem: /** @type {{ code: string } | null} */ (problem),
     allowsShort,
   }));
@@ -73,8 +76,13 @@ async function review(lines) {
     columns: [
       {
         title: goods("product"),
-        cell: ({ product, problem, allowsShort }) => [
-          nameOf(product),
+        cell: ({ product, problem, allowsShort, difference }) => [
+          h(
+            "div",
+            { class: "named" },
+            nameOf(product),
+            difference && h("span", { class: "soft small" }, t(`as_${difference.booked_as}`)),
+          ),
           allowsShort && h("span", { class: "failure" }, t("below_reserved")),
           problem && h("span", { class: "failure" }, explainProblem(problem)),
         ],
@@ -90,6 +98,11 @@ async function review(lines) {
         isNumber: true,
         isWide: true,
         cell: (row) => !row.problem && showUnits(row.after, row.product),
+      },
+      rows.some((row) => row.difference?.value) && {
+        title: t("value"),
+        isNumber: true,
+        cell: ({ difference }) => difference && (difference.value === null ? "–" : money(difference.value)),
       },
     ],
   });
