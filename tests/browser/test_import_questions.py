@@ -147,3 +147,24 @@ def test_a_catalogue_gets_its_units_and_is_rounded_on_request(page, site, cola, 
     page.see("The import is done.")
     leeks, rice = find(site, f"{word}L"), find(site, f"{word}R")
     assert (on_hand(site, leeks), on_hand(site, rice), rice["price"]) == (12_000, 9, "39.13")
+
+
+def test_a_second_import_corrects_the_cost_of_the_imported_units(page, site, tmp_path):
+    file, sku = tmp_path / "products.csv", unique_word()
+
+    def choose(cost):
+        file.write_text(f"sku,name,price,cost,quantity\n{sku},Mug,9.00,{cost},10\n")
+        page.open("/office#/import")
+        send(page, file)
+
+    choose("9.00")
+    page.click("Import these rows")
+    page.see("The import is done.")
+    choose("4.00")
+    page.see("Rows that need an answer (1)")
+    assert "changes nothing" not in page.text()
+    page.click("The cost is right: row 2")
+    page.click("Import these rows")
+    page.see("The import is done.")
+    [mug] = site.get(f"/products?sku={sku}")["products"]
+    assert site.get(f"/stocks/{mug['product_id']}")["value"] == "40.00"

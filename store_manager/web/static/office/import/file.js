@@ -364,7 +364,7 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRows,
     isPartOfDelivery &&
       h(Finding, { kind: "warn", isBanner: true }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
     invoice && !isDone && before > 0 && h(Finding, { kind: "warn" }, t("invoice_known")),
-    !isDone && !hasWork && !isPartOfDelivery && h(Finding, { kind: "good" }, t("nothing_to_do")),
+    !isDone && !hasWork && !isPartOfDelivery && refused === 0 && h(Finding, { kind: "good" }, t("nothing_to_do")),
     !isDone && !isOfCustomers && h(Surprises, { sheet }),
     invoice
       ? h(InvoiceLines, { invoice, sheet, outcomes, supplier, onAnswer })
