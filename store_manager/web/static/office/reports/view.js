@@ -22,6 +22,7 @@ import { Inventory, Unsold, WriteOffs } from "./goods.js";
 import { LastYear } from "./last-year.js";
 import { Locations } from "./locations.js";
 import { Margins } from "./margins.js";
+import { MethodChange, maySeeMethodChange } from "./method-change.js";
 import { allowedReports } from "./names.js";
 import { Overview } from "./overview.js";
 import { footnote } from "./parts.js";
@@ -87,11 +88,7 @@ const REPORTS = {
   promotions: { component: SalesByPromotion, path: "/orders/reports/promotions", compares: "days" },
   "stock-value": { component: StockValue, path: "/stocks/reports/value", covers: "moment" },
   inventory: { component: Inventory, path: "/stocks/reports/inventory", covers: "moment" },
-  "roll-forward": {
-    component: RollForward,
-    path: "/stocks/reports/roll-forward/stocks",
-    fileQuery: ({ days }) => ({ ...days, dates: "event" }),
-  },
+  "roll-forward": { component: RollForward, path: "/stocks/reports/roll-forward/stocks" },
   "write-offs": { component: WriteOffs, path: "/stocks/reports/write-offs", compares: "days" },
   unsold: {
     component: Unsold,
@@ -137,6 +134,9 @@ export function View({ parts: [name, till, shift] }) {
       h(Heading, { title: t("closing"), back: [href("reports", "closings"), t("report_closings")] }),
       h(Closing, { till, shift: Number(shift) }),
     ];
+  }
+  if (name === "method-change" && maySeeMethodChange()) {
+    return h(MethodChange, null);
   }
   const isAllowed = allowedReports().some((one) => one.name === name);
   return isAllowed ? h(OneReport, { key: name, name }) : h(OverviewPage, { key: name });
