@@ -2,6 +2,7 @@
 
     make bench-growth                                             3,000 products at 30 locations, 3 and 30 months
     make bench-growth ARGS="--products 100 --locations 3 --months 2"   checks only that it runs
+    make bench-growth ARGS=--values                               only stock and margins, beside 1.5.0 at both ages
     make bench-growth ARGS=--audit                                the audit and the stock value, beside 1.2.0
 
 Each chain has a keyspace and a server with default settings, and all share one node. Seconds are medians, with all
@@ -41,6 +42,7 @@ from store_manager.settings import Settings, to_environment
 
 RELEASE, OLDER, CHAIN_PRODUCTS = "ee3c0178", 10, 50_000
 AUDIT_RELEASE = "0146a8d1"
+VALUES_RELEASE = "d3fcba5d"
 PATIENCE_S = 60.0
 """How long a request is repeated while the response is 503. Work that takes this long is measured only once."""
 
@@ -73,6 +75,7 @@ WORKS = (
         ("/orders/reports/margins?from={yesterday}&to={yesterday}&location=all",),
     ),
     Work("a year's, whole chain", ("/orders/reports/margins?from={year_ago}&location=all",)),
+    Work("a year's by month, whole chain", ("/orders/reports/margins?by=month&from={year_ago}&location=all",)),
     Work("reorder suggestions, one shop", ("/reorder-suggestions?location=shop-1&limit=100",), 10),
     Work("a branch's write-offs of a month", ("/stocks/reports/write-offs?location=shop-1&from={month_ago}",), 2),
     Work("a branch's stock 30 days ago", ("/stocks/reports/inventory?location=shop-1&day={month_ago}&limit=100",), 2),
@@ -93,6 +96,11 @@ WORKS = (
         ),
         max_ageing=1.5,
     ),
+)
+VALUE_WORKS = tuple(
+    work
+    for work in WORKS
+    if work.paths[0].startswith(("/orders/reports/", "/stocks/reports/")) and "low-stock" not in work.paths[0]
 )
 COMMANDS = (Work(BACKUP, ()), Work(NEXT_BACKUP, (), max_ageing=1.5))
 
@@ -176,13 +184,13 @@ class Side:
         self.figures[name] = [Figures(cost.seconds, None, cost.memory_mib)]
 
 
-def measure_reports(sides: list[Side], rounds: int) -> None:
+def measure_reports(sides: list[Side], works: tuple[Work, ...], rounds: int) -> None:
     """Let the sides take turns. A first round warms the servers, and counts only if it was slow."""
     today = datetime.now(UTC).date()
     last = today.replace(day=1) - timedelta(days=1)
     days_ago = {"yesterday": 1, "week_ago": 7, "month_ago": 30, "year_ago": 364}
     days = {name: today - timedelta(days=ago) for name, ago in days_ago.items()}
-    for work in WORKS:
+    for work in works:
         left = [side for side in sides if side.offers(work)]
         for number in range(rounds + 1):
             for side in list(left):
@@ -226,6 +234,21 @@ def describe(young: Side, old: Side, other: Side) -> str:
             ageing = f"{old_s / own_s:.1f}" + (f" (at most {work.max_ageing}: {verdict})" if work.max_ageing else "")
         rows.append([work.name, other.describe(work), young.describe(work), gain, old.describe(work), ageing])
     return harness.format_markdown(["work", other.name, young.name, "times as fast", old.name, "old / young"], rows)
+
+
+def describe_values(young: Side, old: Side, other_young: Side, other_old: Side) -> str:
+    """Return the table of the reports on stock and margins, with the gain over the other version at each age."""
+    pairs = ((other_young, young), (other_old, old))
+    rows = []
+    for work in VALUE_WORKS:
+        row = [work.name]
+        for other, own in pairs:
+            own_s, other_s = own.seconds(work), other.seconds(work)
+            gain = f"{other_s / own_s:.1f}{'' if other_s >= own_s else ' (MISSED)'}" if own_s and other_s else ""
+            row += [other.describe(work), own.describe(work), gain]
+        rows.append(row)
+    names = [name for other, own in pairs for name in (other.name, own.name, "times as fast")]
+    return harness.format_markdown(["work", *names], rows)
 
 
 class Cost(NamedTuple):
@@ -307,6 +330,9 @@ def _drop(settings: Settings) -> None:
 @click.option("--rounds", type=click.IntRange(1), default=3)
 @click.option("--against", default="", help="A commit or a checkout's directory, from 1.1.0 on (--audit: 1.2.0).")
 @click.option("--host", help="The loopback address of a running Cassandra. By default, a node is started.")
+@click.option("--values", is_flag=True, help="Measure only stock and margins, with both versions at both ages.")
+@click.option("--deliveries", type=click.IntRange(0), default=0, help="Change each cost every so many days.")
+@click.option("--timezone", default="UTC", help="The time zone of the chain.")
 @click.option("--audit", is_flag=True, help="Measure only the audit and the stock value, on a sound chain.")
 @click.option(
     "--stop-at", default=math.inf, help="Stop the other version's audit when it has taken this many times as long."
@@ -319,6 +345,9 @@ def main(
     rounds: int,
     against: str,
     host: str | None,
+    values: bool,
+    deliveries: int,
+    timezone: str,
     audit: bool,
     stop_at: float,
 ) -> None:
@@ -327,12 +356,14 @@ def main(
         raise click.BadParameter("--host must be on this machine")
     click.echo(harness.format_run())
     versions = [("store", checkouts.ROOT, months), ("store", checkouts.ROOT, OLDER * months)]
-    against = against or (AUDIT_RELEASE if audit else RELEASE)
+    against = against or (AUDIT_RELEASE if audit else VALUES_RELEASE if values else RELEASE)
     with ExitStack() as stack:
         cluster = None if host else stack.enter_context(harness.new_cluster("growth", 1, heap_mb=1024))
 
         def create_keyspace(checkout: Path) -> Settings:
-            settings = Settings(cassandra_hosts=(cluster.addresses[0] if cluster else str(host),))
+            settings = Settings(
+                cassandra_hosts=(cluster.addresses[0] if cluster else str(host),), store_timezone=timezone
+            )
             settings = replace(settings, cassandra_keyspace=f"bench_{uuid4().hex[:10]}", cassandra_replication_factor=1)
             if host:
                 stack.callback(_drop, settings)
@@ -347,13 +378,19 @@ def main(
             click.echo(f"\n{compare_audits(settings, against, rounds, node_pids, stop_at)}")
             return
         folder, chains = Path(stack.enter_context(TemporaryDirectory())), []
-        for name, checkout, age in (*versions, (against, checkouts.find(against), months)):
+        other_ages = (months, OLDER * months) if values else (months,)
+        versions += [(against, checkouts.find(against), age) for age in other_ages]
+        for name, checkout, age in versions:
             click.echo(f"Writing {age} months for {name}", err=True)
             settings = create_keyspace(checkout)
-            run_command(settings, *map(str, (products, locations, age)), cli=checkouts.cli_of(checkout, LOADER))
+            arguments = map(str, (products, locations, age, deliveries))
+            run_command(settings, *arguments, cli=checkouts.cli_of(checkout, LOADER))
             chains.append((f"{name}, {age} months", checkout, settings))
         sides = _start_sides(stack, chains, folder)
-        measure_reports(sides, rounds)
+        measure_reports(sides, VALUE_WORKS if values else WORKS, rounds)
+        if values:
+            click.echo(f"\n{describe_values(*sides)}")
+            return
         for place, side in enumerate(sides):
             measure_backups(side, folder / f"backups-{place}")
         click.echo(f"\n{describe(*sides)}\n")

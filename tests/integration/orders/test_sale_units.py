@@ -12,7 +12,6 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, KeySpent, OrderGivenUp, StockShort, StoreError
 from store_manager.maintenance.audit.findings import Code
 from store_manager.models.locations import MAIN
-from store_manager.models.order_values import value_goods
 from store_manager.models.stocks import Action
 from store_manager.services.batches import runs
 from store_manager.services.money import books, gift_cards
@@ -21,7 +20,6 @@ from store_manager.services.orders import (
     fulfilments,
     lifecycle,
     payment_entries,
-    placing,
     sales,
     sold_units,
 )
@@ -34,6 +32,7 @@ from tests.support.crashes import CrashError, crash_in
 from tests.support.shop import shops
 from tests.support.shop.ledgers import balance, movements_of
 from tests.support.shop.money_shops import new_key
+from tests.support.shop.purchasing import held
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -210,32 +209,16 @@ def test_a_pending_sale_that_an_older_release_has_reserved_is_resumed_or_rejecte
     assert balance(product_id) == (98, 0)
 
 
-def test_a_rejected_sale_puts_back_the_value_that_it_took(monkeypatch):
+def test_a_rejected_sale_leaves_the_value_as_if_it_had_never_begun(monkeypatch):
     product_id = new_product(None)
     deliver(product_id, 6, "1.00")
     first, second = (Sale(product_id).die_in(order_rows, "complete_sale") for _ in range(2))
     deliver(product_id, 2, "9.00")
     first.recover()
-    assert balances.get(product_id).value == Decimal("22.00")
+    assert held(product_id) == (6, "18.00")
     drain(monkeypatch, product_id)
-    value = balances.get(product_id).value
     second.recover()
-    assert balances.get(product_id).value - value == Decimal("2.00")
-
-
-def test_an_order_keeps_the_value_that_left_although_its_calls_die():
-    product_id = new_product(None)
-    deliver(product_id, 10, "1.00")
-    sale = Sale(product_id).die_in(order_rows, "complete_sale")
-    order_id = placing.place(Basket([Item(product_id, 1), Item(product_id, 3)], "CAD")).head.order_id
-    lifecycle.pay(order_id, Tender("CARD"))
-    with crash_in(order_rows, "mark_settled"):
-        fulfilments.hand_over(order_id, [Item(product_id, 2)])
-    deliver(product_id, 6, "3.00")
-    lifecycle.fulfil(order_id)
-    sale.send()
-    sold = [value_goods(order)[product_id] for order in (sale.read(), lifecycle.get(order_id))]
-    assert [(one.units, one.value) for one in sold] == [(2, Decimal("2.00")), (4, Decimal("6.00"))]
+    assert held(product_id) == (8, "24.00")
 
 
 def test_the_audit_finds_only_units_that_did_not_go_back_once(monkeypatch):

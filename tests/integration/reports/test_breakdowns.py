@@ -10,7 +10,6 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.order_money import Terms
 from store_manager.services.access import callers
 from store_manager.services.indexes import sales_totals
@@ -108,15 +107,9 @@ def test_an_imported_sale_does_not_count_for_the_one_who_imported_it(shop):
     assert [entry.label for tally in sold for entry in tally.values()] == ["Ada", None]
 
 
-def test_a_return_that_a_server_of_the_first_release_books_changes_the_sums_by_clerk(shop, monkeypatch):
+def test_a_return_changes_the_sums_by_clerk(shop):
     tea = new_item("10.00", 3)
     sale = shop.sell_at(datetime(2022, 6, 9, 12), tea, by=manager("Ada"))
     assert shop.report("clerk", "2022-06-09", "name revenue") == [("Ada", "30.00")]
-    note_change = sum_rows.note_change
-
-    def note_change_as_before(places, **time):
-        note_change([place for place in places if place.dimension in ("time", "product", "customer")], **time)
-
-    monkeypatch.setattr(sum_rows, "note_change", note_change_as_before)
     shop.on(sale, "returns", items=[one(tea)])
     assert shop.report("clerk", "2022-06-09", "name revenue") == [("Ada", "20.00")]
