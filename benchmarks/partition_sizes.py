@@ -32,7 +32,7 @@ from store_manager.dao import low_stock as low_stock_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import words as word_rows
 from store_manager.database import connections
-from store_manager.models import journal, orders, sales, tills
+from store_manager.models import journal, orders, sales, tills, valuations
 from store_manager.models.batches import MAX_LINES
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.locations import MAIN
@@ -120,6 +120,10 @@ BOUNDS = {
     # The tombstones of a million sales took 50 MiB in `million_sales`.
     "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of a best seller's tombstones", 53),
     "stock_ledger": Bound(LEDGER_SPAN, "a span"),
+    "valuations": Bound(1, "a product that 30 locations move every day for 20 years", 8_000_000),
+    "closed_stock": Bound(PRODUCTS // valuations.BUCKETS, "all products, each at 15 locations", 2_500),
+    "month_closings": Bound(3 * 1_200, "100 years, with each month reopened once", 500),
+    "closed_money": Bound(DAYS, "a first closing of 100 years", 2_000),
     "orders": Bound(orders.MAX_ROWS, "the longest order"),
     "batches": Bound(MAX_LINES, "a batch", 50_000),
     "changes": Bound(

@@ -115,7 +115,7 @@ def try_once(product_id: UUID, operation: Operation, head: Stock | None) -> Atte
     if not decision.changes:
         return Attempt(CompletedOperation(decision, None), head)
     at = clocks.now()
-    change = group_commit.build_change(stock_id_of(product_id), decision, at, known)
+    change = group_commit._build_change(stock_id_of(product_id), decision, at, known)
     after = Stock(
         product_id=product_id,
         kind=HEAD,
