@@ -15,6 +15,7 @@ from tests.support.shop.owners import sign_in
 from tests.support.stateful import books, shelf_stories
 
 
+@pytest.mark.usefixtures("after_set_up")
 @pytest.mark.parametrize("seed", range(2, 12))
 def test_the_books_of_many_products_close_after_every_action(database, settings, seed):
     reset(database)  # the reports would read the transfers and orders of all earlier cases

@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from tests.support.audits import find_wrong
 from tests.support.shop.owners import sign_in
@@ -25,6 +26,14 @@ def test_the_store_offers_what_is_on_the_shelf_and_keeps_the_books_of_an_account
 def test_the_books_are_those_of_a_daily_average_with_any_source_of_the_cost(app, database, seed):
     """The odd seeds close the first month."""
     shelf_stories.play(shelf_stories.draw(seed), app, database)
+
+
+@pytest.mark.usefixtures("chain", "after_set_up")
+@pytest.mark.parametrize(("seed", "ending"), [(0, books.Keeper.retire), (1, books.Keeper.stop_tracking)])
+def test_the_reports_agree_with_each_other_after_every_action(settings, database, travel, seed, ending):
+    with travel.by(hours=-12 - clocks.now().hour):  # yesterday's noon, because a recount only offsets its own day
+        [client] = sign_in(create_app(settings, database), "Ada")
+        books.Keeper(client, Random(seed)).work(rounds=2, ending=ending)
 
 
 @pytest.fixture
