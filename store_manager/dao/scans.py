@@ -101,7 +101,7 @@ _FIND_RESERVATIONS = prepare(
 
 _MOVED = (
     *("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at", "order_id"),
-    *("value_delta", "opening_value", "consignment_id", "correction_value", "flows", "sold_ahead"),
+    *("value_delta", "consignment_id", "sold_ahead"),
 )
 _read_moved = attrgetter(*_MOVED)
 _VERSIONS = {"product_id": param(), "sequence__gt": param("since"), "sequence__lte": param("until")}
@@ -128,10 +128,10 @@ _HEAD_COLUMNS = (
     "drained",
 )
 _HEADS = prepare(Stock.objects.only(_HEAD_COLUMNS).per_partition_limit(1))
-_BOOKED = ("product_id", *_MOVED, "movement_id", "is_undo", "late_costs", "happened_at", "note", "created_by")
-_JUDGED = sorted({*ENTRY_COLUMNS, *_BOOKED, "updated_at", "lost_at"})
+_OF_LEDGER = ("product_id", *_MOVED)
+_JUDGED = sorted({*ENTRY_COLUMNS, *_OF_LEDGER})
 _PARTITIONS = prepare(StockEntry.objects.filter(product_id__in=param("ids")).only(_JUDGED), at_start=False)
-_FIRST_SPANS = prepare(LedgerMovement.objects.filter(product_id__in=param("ids"), span=0).only(_BOOKED), at_start=False)
+_FIRST_SPANS = prepare(LedgerMovement.objects.filter(product_id__in=param("ids"), span=0).only(_OF_LEDGER), at_start=False)
 
 FIRST_OPERATION, LAST_OPERATION = UUID(int=0), UUID(int=(1 << 128) - 1)
 
@@ -170,10 +170,7 @@ class ScannedMovement(NamedTuple):
     created_at: datetime | None = None
     order_id: UUID | None = None
     value_delta: Decimal | None = None
-    opening_value: Decimal | None = None
     consignment_id: UUID | None = None
-    correction_value: Decimal | None = None
-    flows: dict[str, tuple[int, Decimal | None]] | None = None
     sold_ahead: tuple[int, Decimal | None] | None = None
 
 

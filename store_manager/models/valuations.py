@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 PRODUCT_SOURCE = "#product"
 """The source that is the product itself. The code of a location names its stock, and never begins with `#`."""
 
-BUCKETS = 32
+BUCKETS = 64
 """Into how many partitions a closed month is split, by the tokens of its products."""
 
 
@@ -60,7 +60,7 @@ class ClosedStock(StoreModel):
 
     Plain writes, before the `MonthClosing` that makes them valid. A row never changes afterwards.
 
-    Partition size: 1 row for each 32nd product that had units or movements, about 5 kB each with 30 locations.
+    Partition size: 1 row for each 64th product that had units or movements, about 5 kB each with 30 locations.
     """
 
     __table_name__ = "closed_stock"

@@ -46,7 +46,7 @@ def find_latest_day(store_timezone: tzinfo) -> date:
     return max(clocks.day_of(clocks.now(), zone) for zone in zones)
 
 
-def compare(days: DayRange, store_timezone: tzinfo, _currency: str) -> list[LocationFigures]:
+def compare(days: DayRange, store_timezone: tzinfo) -> list[LocationFigures]:
     """Return the figures of each location that the caller may see, then their total. Raises `ReportNotReady`."""
     allowed = tuple((one.location, one.name) for one in shop.read().all_locations if locations.is_allowed(one.location))
     return _compare(allowed, days, store_timezone)
