@@ -43,5 +43,5 @@ OPTIONS = {
 WITHOUT_SUCCESS = dict.fromkeys(
     ("upload_till_records", "waive_till", "apply_till_records", "report_restore"),
     "It needs a store that was restored from a backup, which no request does.",
-)
+) | {"export_method_change": reports.NOT_UPGRADED}
 """The operations whose example can only show the refusal, and why."""

@@ -3,6 +3,9 @@
 from docs.postman.example import Example
 from docs.postman.examples.set_up import TEA
 
+LONG_AGO = "This month is older than the practice store, so closing it freezes nothing."
+NOT_UPGRADED = "Only a store that was upgraded to version 2.0 has a change of method."
+
 REPORTS = (
     Example("report_sales_by_day"),
     Example("report_sales_by_hour"),
@@ -25,5 +28,13 @@ REPORTS = (
     Example("report_journal", query={"per": "day"}),
     Example("export_journal", query={"layout": "hledger", "per": "day"}),
     Example("report_period", checks=("answer.revenues_agree",)),
+    Example("close_month", body={"month": "2020-01"}, saves="closing_id", note=LONG_AGO),
+    Example("list_month_closings"),
+    Example("get_month_closing"),
+    Example("reopen_month"),
+    Example("get_method_change"),
+    Example("report_method_change", query={"limit": "2"}),
+    Example("export_method_change", query={"layout": "hledger"}, status=404, note=NOT_UPGRADED),
+    Example("dismiss_method_change"),
     Example("list_changes", query={"limit": "2"}),
 )
