@@ -150,6 +150,14 @@ class _Sales:
         return Sum(self.sold[subject.dimension].get(subject.location, {}), self.is_final)
 
 
+class Span(NamedTuple):
+    """Closed periods in a row. A final sum of them stays right as long as the other fields stay the same."""
+
+    periods: tuple[Period, ...]
+    days_with_orders: frozenset[date]
+    changed_at: datetime
+
+
 class _Portion(NamedTuple):
     """Some quarter-hours, and when each of their orders was placed."""
 
@@ -181,18 +189,29 @@ class Reading:
     def find(self, subject: Subject, timezone: tzinfo) -> Totals:
         """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone."""
         whole = self.read_whole(subject, self._cut(timezone))
-        for sales in self._sum_last_minutes():
-            whole.add(sales.sum_of(subject))
+        whole.add(Sum(self.find_last_minutes(subject)))
         return whole.totals
 
-    def walk(self, subject: Subject, timezone: tzinfo) -> Iterator[Totals]:
-        """Yield what `find` adds up, oldest first, and no more than about a month at a time."""
-        for _, some in groupby(self._cut(timezone), key=lambda period: period.until):
-            yield self.read_whole(subject, list(some)).totals
+    def list_spans(self, timezone: tzinfo) -> list[Span]:
+        """Return the closed periods of the range in spans: each month, the days before and after them, and today."""
+        today = _midnight(self.closed.date())
+        spans = []
+        for _, some in groupby(self._cut(timezone), key=lambda period: (period.until, period.start >= today)):
+            in_span = tuple(some)
+            days = {day for period in in_span for day in period.list_days()}
+            changed_at = max(self._changed_days.get(day, EPOCH) for day in days)
+            spans.append(Span(in_span, frozenset(days & self.days), changed_at))
+        return spans
+
+    def find_last_minutes(self, subject: Subject) -> Totals:
+        """Return what was sold in the range after its closed periods."""
+        if self._last_minutes is None:
+            listed = self.list_orders(max(self.start, self.closed), self.end)
+            self._last_minutes = list(_sum_orders(dict(listed)).values())
         whole = Sum()
-        for sales in self._sum_last_minutes():
+        for sales in self._last_minutes:
             whole.add(sales.sum_of(subject))
-        yield whole.totals
+        return whole.totals
 
     def _cut(self, timezone: tzinfo) -> list[Period]:
         """Return the closed periods of the range, without the months before the first order and after the last."""
@@ -201,12 +220,6 @@ class Reading:
         start = max(self.start, periods.month_of(_midnight(min(self.days)), timezone).start)
         end = min(self.end, periods.month_of(_midnight(max(self.days)) + DAY, timezone).end)
         return periods.cut(start, min(end, self.closed), timezone)
-
-    def _sum_last_minutes(self) -> list[_Sales]:
-        if self._last_minutes is None:
-            listed = self.list_orders(max(self.start, self.closed), self.end)
-            self._last_minutes = list(_sum_orders(dict(listed)).values())
-        return self._last_minutes
 
     def read_whole(self, subject: Subject, wanted: list[Period]) -> Sum:
         """Return the sum of all these periods, which are in their order."""

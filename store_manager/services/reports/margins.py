@@ -98,8 +98,11 @@ def group_margins(days: DayRange, by: str, costs: CostOfSales) -> dict[str, Marg
 
 
 def _by_period(days: DayRange, by: str, costs: CostOfSales) -> Iterator[tuple[str, Margin, Costed]]:
+    by_day: Groups = defaultdict(Costed)
     for number, sold in costs.sum_days(days, Dimension.TIME).items():
-        name = clocks.day_of(to_time(number), days.timezone).strftime("%Y-%m-%d" if by == "day" else "%Y-%m")
+        by_day[clocks.day_of(to_time(number), days.timezone)].add(sold)
+    for day, sold in by_day.items():
+        name = day.strftime("%Y-%m-%d" if by == "day" else "%Y-%m")
         yield name, Margin(name), sold
 
 

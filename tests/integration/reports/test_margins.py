@@ -4,6 +4,7 @@
 
 from datetime import UTC, date, datetime
 from decimal import Decimal
+from unittest.mock import Mock
 from uuid import uuid4
 from zoneinfo import ZoneInfo
 
@@ -12,7 +13,7 @@ import pytest
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access import callers
-from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes import sales_sums, sold_lines
 from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastItem, PastSale
@@ -219,3 +220,20 @@ def test_days_that_the_former_release_has_summed_get_their_lines_from_the_orders
         assert shop.report("sales-by-day", "days", "revenue") == [("30.00",)]
     assert shop.margins("product") == [("30.00", "30.00", "12.00", "0.00")]
     assert not list(sales_sums.find_wrong_of_day([MAIN, ALL], date(2007, 10, 1)))
+
+
+def test_a_month_s_lines_are_read_again_only_when_its_sales_or_its_costs_have_changed(app, travel, monkeypatch):
+    shop = Shop(app, travel, 11)
+    tea = shop.create()
+    delivery = purchase(shop, one(tea, quantity=10, unit_cost="4.00")).sent()
+    delivery.post("arrivals", one(tea, quantity=10))
+    sale = shop.sell(one(tea, quantity=3))
+    travel.by(days=40)
+    assert shop.margins("product", "cost") == [("12.00",)]
+    monkeypatch.setattr(sold_lines, "read", reads := Mock(side_effect=sold_lines.read))
+    shop.adjust(tea, 10, unit_cost="9.00")
+    assert (shop.margins("product", "cost"), reads.call_count) == ([("12.00",)], 0)
+    delivery.post("freight", freight="10.00")
+    assert (shop.margins("product", "cost"), reads.call_count) == ([("15.00",)], 1)
+    shop.on(sale, "returns", items=[one(tea)])
+    assert shop.margins("product", "cost") == [("10.00",)]
