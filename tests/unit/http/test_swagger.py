@@ -32,8 +32,6 @@ NOT_JSON = {
     "GET /metrics": "text/plain",
     "GET /backup": "application/octet-stream",
     "GET /journal/export": "text/plain",
-        *(f"GET /journal/method-change{part}" for part in ("", "/export", "/notice")),
-        "DELETE /journal/method-change/notice",
     "GET /orders/{order_id}/receipt.html": "text/html",
     "GET /orders/{order_id}/slip.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
