@@ -338,6 +338,14 @@ def test_a_lost_box_turns_up(page, site):
     page.click("Enregistrer la livraison")
     page.see("Valeur perdue 4,00")
     assert held(site, tea, "north") == (3, "6.00")
+    page.open("/office#/reports/roll-forward")
+    page.click("Losses")
+    page.click(tea["name"])
+    page.see("Lost in transit -$10.00", "Turned up again $6.00")
+    page.click("Close")
+    page.click("Transfers")
+    page.click(tea["name"], row=f"{tea['sku']} · Main")
+    page.see("Now in transit $10.00", "Arrived at the other shop -$6.00")
 
 
 def test_a_supplier_replaces_goods_on_a_new_day_and_gets_a_new_name(page, site):

@@ -21,7 +21,7 @@ def _reopened(database):
 @pytest.fixture(scope="module")
 def purchase(site):
     """In November 2025, the shop receives 10 units at 5.00 and sells 4. Return the address of their purchase order."""
-    with at(datetime(2025, 11, 10, 12)):
+    with at(datetime.fromisoformat("2025-11-10T12:00")):
         product = site.product(None, price="10.00")
         supplier_id = site.post("/suppliers", {"name": unique_word()})["supplier_id"]
         items = [items_of(product, 10)[0] | {"unit_cost": "5.00"}]
@@ -66,6 +66,9 @@ def test_late_freight_corrects_the_first_open_day_until_the_owner_reopens_its_mo
     page.check("closing-correction")
     page.click("Close")
     page.check("closing-roll-forward")
+    page.fill("All reports", "Journal")
+    page.fill("Content", "Money and stock")
+    page.see("corrects closed months Cost of goods sold $4.00")
 
     page.fill("All reports", "For the accountant")
     choose_days(page)

@@ -44,6 +44,7 @@ def test_late_entries_are_on_the_accountants_page_and_a_sale_has_an_export(page,
 
     page.open("/office?lang=en#/reports/journal")
     page.fill("Content", "Money and stock")
+    page.fill("Grouping", "By document")
     page.see("booked late", "Stock losses")
     page.check("journal-late")
     page.click("Save for an accounting program")

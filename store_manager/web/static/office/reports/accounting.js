@@ -126,6 +126,11 @@ function accountName(account) {
 /** @param {Schema<"JournalLine">[]} rows @returns {[string, string][]} The accounts in these rows, with their names. */
 const accountsOf = (rows) => [...new Set(rows.map((row) => row.account))].sort().map((one) => [one, accountName(one)]);
 
+/** @param {Schema<"JournalLine">} line */
+const correctionNote = ({ document }) =>
+  /^(money|stock)_correction\//.test(document) &&
+  h("span", { class: "soft small" }, texts("period")("corrects_closed"));
+
 /** A long journal of documents can be read only in pages. @param {string} per @returns {string | null} */
 export const journalCursor = (per) => (per === "document" ? "start" : null);
 
@@ -162,7 +167,7 @@ export function Journal(props) {
           cell: (row) => {
             const isRepeated = rows[rows.indexOf(row) - 1]?.date === row.date;
             const day = h("span", { class: isRepeated ? "repeated number" : "number" }, date(row.date));
-            return h("div", { class: "named" }, day, row.booked_on && lateNote(row.booked_on));
+            return h("div", { class: "named" }, day, row.booked_on && lateNote(row.booked_on), correctionNote(row));
           },
         },
         query.per === "document" && { title: t("document"), isWide: true, cell: (row) => row.document },

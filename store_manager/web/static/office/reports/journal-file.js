@@ -10,7 +10,7 @@ import { h, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Editor } from "../settings/editing.js";
-import { CloseFirst } from "./month-closings.js";
+import { CloseFirst, mayClose } from "./month-closings.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { Edit, EditorProps } from "../settings/editing.js" */
@@ -67,7 +67,7 @@ function ExportDialog({ query, isProvisional, onClosed, onClose }) {
       "div",
       { class: "provisional-file stack" },
       h(Notice, { kind: "warn" }, texts("period")("provisional_file")),
-      may("close_month") && h(CloseFirst, { lastDay: query.to, onClosed }),
+      mayClose() && h(CloseFirst, { lastDay: query.to, onClosed }),
     );
   return h(FileDialog, { path: "/journal/export", query, notice, hasLateAfter: !query.include, onClose });
 }

@@ -5,7 +5,7 @@ import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { date, dateTime, shopClock, timezoneOf } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { isChain, MAIN } from "../../ui/locations.js";
+import { isChain, isLimited, MAIN } from "../../ui/locations.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
@@ -21,6 +21,9 @@ import { Entry, entryList, opener, Section } from "../section.js";
 const t = texts("period");
 
 const TIMEOUT_MS = 60_000;
+
+/** A month closes for all locations. */
+export const mayClose = () => may("close_month") && !isLimited();
 
 const readClosings = () => call("GET", "/journal/closings");
 
@@ -55,11 +58,11 @@ export function MonthClosings({ lastDay, onChange }) {
     h(
       Section,
       {
-        title: t("closed_months"),
+        title: t("closings"),
         class: "month-closings",
         note: describeState(state),
         buttons: [
-          may("close_month") && h(CloseButton, { label: t("close_a_month"), state, lastDay, onClosed: reload }),
+          mayClose() && h(CloseButton, { label: t("close_a_month"), state, lastDay, onClosed: reload }),
           state.closings.length > 0 &&
             opener(t(isListed ? "hide_closings" : "show_closings"), () => setListed(!isListed)),
         ],
@@ -105,6 +108,7 @@ function closingList(closings, reload) {
         { key: closing.closing_id, name: nameMonths(closing), note: describeClosing(closing) },
         closing === newest &&
           may("reopen_month") &&
+          !isLimited() &&
           h(Action, { class: "quiet", run: () => reopen(closing) }, t("reopen")),
       ),
     ),

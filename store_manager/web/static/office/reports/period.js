@@ -28,8 +28,8 @@ const SECTIONS = {
     "opening_stock ?initial_stock purchases ?supplier_returns ?transfers -cost_of_sales -losses ?surpluses ?revaluations ?sold_ahead_change =closing_stock",
   balances: "debts gift_cards store_credit ?loyalty_points ?customer_deposits ?sold_ahead",
   steps:
-    "sales_report_revenue ?imported_sales ?not_yet_paid ?placed_earlier ?refunded_later ?refunds_of_earlier_sales ?other_locations =revenue",
-  notes: "not_handed_over late_revenue price_differences stock_corrections",
+    "sales_report_revenue ?imported_sales ?not_yet_paid ?placed_earlier ?refunded_later ?refunds_of_earlier_sales ?other_locations ?closed_months =revenue",
+  notes: "not_handed_over late_revenue -price_differences stock_corrections",
 };
 
 /** @param {Books} books @param {Books | undefined} before @param {string} lines @returns {Row[]} */

@@ -11,7 +11,7 @@ import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
-import { texts } from "../../ui/texts.js";
+import { hasText, texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
 import { nameReason } from "../stock/reasons.js";
 import { keyFigures } from "./figures.js";
@@ -47,7 +47,7 @@ const FIGURES = /** @type {const} */ ([
 const PARTS = /** @type {const} */ (["price_differences", "corrections"]);
 
 /** A line with one of these reasons belongs to a whole day. */
-const REASONS_OF_DAYS = ["AVERAGED", "CLOSED_MONTHS"];
+const REASONS_OF_DAYS = ["AVERAGED", "CLOSED_MONTHS", "ARRIVAL", "CLOSING"];
 
 const KEY_FIGURES = ["opening", "purchases", "cost_of_sales", "closing"];
 
@@ -191,18 +191,14 @@ function Stocks({ days, figure }) {
 
 /** @param {Schema<"RollForwardMovement">} movement */
 function nameLine(movement) {
-  const { reason, figure, quantity, in_transit } = movement;
-  if (!in_transit || quantity === 0 || reason === "CLOSED_MONTHS") {
-    return nameReason(movement);
+  const { reason, quantity, in_transit, sold_ahead } = movement;
+  if (sold_ahead && reason === "AVERAGED") {
+    return t("account_sold_ahead");
   }
-  if (figure === "losses") {
-    return t("transit_lost");
+  if (reason === "CLOSING" && quantity > 0) {
+    return t("transit_found");
   }
-  // An arrival is a movement of the other shop, so this stock has it in the rest of its day.
-  if (reason === "AVERAGED") {
-    return t("transit_arrived");
-  }
-  return t(quantity > 0 ? "transit_begun" : "transit_ended");
+  return in_transit && hasText("reports", `transit_${reason}`) ? t(`transit_${reason}`) : nameReason(movement);
 }
 
 /** @param {Schema<"RollForwardMovement">} movement */
