@@ -198,15 +198,24 @@ def test_the_previous_release_restores_a_backup_from_before_the_upgrade_is_finis
     run_python(ROOT, settings, COMMAND, "schema", "sync")
     with new_server(settings) as client:
         unfinished_shop.send_every_field(client)
-        shown = unfinished_shop.fill(client)
+        shown = unfinished_shop.fill(client) | unfinished_shop.move_goods(client)
         backups.run(settings, "backup", tmp_path / "new.backup")
 
     restored = settings_for(cassandra, replicas=1)
     assert " 0 wrong" in run_python(tmp_path, restored, COMMAND, "restore", "new.backup", "--yes", "--keep-keys")
     run_python(tmp_path, restored, COMMAND, "schema", "sync")  # as its `run` does
+    assert json.loads(run_python(tmp_path, restored, REPAIR_WITHOUT_GRACE)) == [[], []]
     run_python(ROOT, restored, COMMAND, "schema", "sync")  # the second attempt to upgrade
     with new_server(restored) as client:
         assert {path: client.get(path).json for path in shown} == shown
+        assert find_wrong() == []
+        stocks = [stock for stock in shown.values() if stock.get("quantity") and "reserved" in stock]
+        with server_of(tmp_path, restored) as old:
+            for stock in stocks:
+                items = [{"product_id": stock["product_id"], "quantity": 1}]
+                old("POST", "/sales", items=items, payments=[{"method": "CARD"}])
+                assert client.get(f"/stocks/{stock['product_id']}").json["quantity"] == stock["quantity"] - 1
+        assert json.loads(run_python(tmp_path, restored, REPAIR_WITHOUT_GRACE)) == [[], []]
         assert find_wrong() == []
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import files, restoring, tables
+from store_manager.models import ClosedMoney, ClosedStock, MonthClosing
 from store_manager.schema.packaged import PACKAGED, RETIRED_TABLES
 from store_manager.services.system import backup_records, upgrades
 from tests.support import unfinished_shop
@@ -16,7 +17,11 @@ from tests.support.upgrades import unfinished_upgrade
 _LINES = Path(__file__).with_name("schema_of_1_5.txt").read_text().splitlines()[1:]
 SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)}
 
-WAITING = {}
+WAITING = {
+    "stocks": {"amount", "cost_named"},
+    "stock_ledger": {"amount", "cost_named"},
+    **{model.__table_name__: set(model.columns_except()) for model in (MonthClosing, ClosedStock, ClosedMoney)},
+}
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""
 
 
@@ -64,7 +69,7 @@ def test_a_backup_has_the_form_of_the_previous_release_and_its_restore_finishes_
     client, chain = app.test_client(), Chain(database, settings, tmp_path)
     with unfinished_upgrade():
         chain.save()
-        shown = unfinished_shop.fill(client)
+        shown = unfinished_shop.fill(client) | unfinished_shop.move_goods(client)
         assert chain.save()
         with chain.fetch() as backup:
             manifest = files.verify(backup)
