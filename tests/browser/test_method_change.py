@@ -17,6 +17,7 @@ TASK = "Your stock is valued in a new way"
 @pytest.fixture
 def mug(site, travel):
     """Its stored value is 80. At the day's cost of 8.20, the 8 units are worth 65.60."""
+    metadata_rows.record(method_change.DISMISSED_AT, "")
     with unfinished_upgrade():
         with travel.to(clocks.now() - timedelta(days=2)):
             mug = site.product(quantity=0)
@@ -28,7 +29,6 @@ def mug(site, travel):
                 site.post(f"/stocks/{mug['product_id']}/adjustments", {"reason": "RECEIVED"} | change)
         upgrades.record_finish(clocks.now())
         yield mug
-    metadata_rows.record(method_change.DISMISSED_AT, "")
 
 
 def test_the_owner_sees_the_difference_saves_its_entry_and_takes_it_off_home(page, mug, tmp_path):

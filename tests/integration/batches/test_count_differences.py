@@ -1,11 +1,14 @@
 """The preview of a stocktake tells what each difference is worth, and where the books will have it."""
 
+from dataclasses import replace
 from decimal import Decimal
 
 import pytest
 
+from store_manager.app import create_app
 from tests.support.database.keyspaces import reset
 from tests.support.shop.new_shop import NewShop
+from tests.support.shop.owners import sign_in
 from tests.support.shop.shops import new_product
 from tests.support.shop.stock_api import Stockroom
 
@@ -66,6 +69,13 @@ def test_initial_stock_has_the_first_cost_although_a_delivery_has_changed_it(sho
 def test_a_product_without_a_cost_has_a_difference_without_a_value(shop):
     shop.item = {"product_id": str(new_product(0).product_id)}
     assert preview(shop, 5) == {"quantity": 5, "value": None, "booked_as": "initial_stock"}
+
+
+def test_a_role_that_may_not_see_costs_gets_no_value(shop, settings, database):
+    app = create_app(replace(settings, store_roles=("counter=batch_counts",)), database)
+    [client] = sign_in(app, "Marie", role="counter")
+    [line] = client.post(PREVIEW, json={"lines": [shop.item | {"quantity": 5}]}).json["lines"]
+    assert line["difference"] == {"quantity": 5, "value": None, "booked_as": "initial_stock"}
 
 
 def test_only_a_preview_that_asks_has_differences(shop):

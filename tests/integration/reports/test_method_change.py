@@ -27,9 +27,9 @@ URL = "/journal/method-change"
 def shop(app, database, travel):
     """A store whose stocks still get the values that version 1.5.0 reads."""
     reset(database)
+    metadata_rows.record(method_change.DISMISSED_AT, "")
     with unfinished_upgrade():
         yield NewShop(Stockroom(app), travel)
-    metadata_rows.record(method_change.DISMISSED_AT, "")
     reset(database)
 
 

@@ -110,7 +110,7 @@ def test_an_order_books_each_unit_once_also_after_a_failure_a_later_export_and_a
     assert (order["status"], held(client, mug)) == ("CLOSED", (7, "18.02"))
 
     command("import", "--undo", "--reference", word)
-    assert held(client, mug) == (0, "0.00")
+    assert held(client, mug) == (0, None), "its only cost is undone"
     send("complete", 4, 3)
     assert held(client, mug) == (7, "18.02")
 
@@ -125,7 +125,7 @@ def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(cl
     note = f"PO number,SKU,Received,Rejected¶{order['number']},{word},4,1"
     command("import", "--yes", "--reference", f"{word}-0", content=note)
     command("import", "--undo", "--reference", f"{word}-0")
-    assert (held(client, mug), client.get(url).json["items"][0]["outstanding"]) == ((0, "0.00"), 5)
+    assert (held(client, mug), client.get(url).json["items"][0]["outstanding"]) == ((0, None), 5)
     for _ in range(2):
         command("import", "--yes", "--reference", f"{word}-1", content=note)
     assert (held(client, mug), client.get(url).json["items"][0]["outstanding"]) == ((3, "6.00"), 2)

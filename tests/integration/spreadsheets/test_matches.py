@@ -9,6 +9,7 @@ from store_manager.cli.spreadsheets import import_questions
 from store_manager.services.catalogue import products
 from store_manager.services.stock import balances
 from tests.support.shop import shops
+from tests.support.shop.purchasing import held
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -49,7 +50,7 @@ def test_the_stored_code_and_case_size_of_a_supplier_find_and_value_the_goods(co
     products.change(cola.product_id, {"supplier_sku": code, "pack_size": 24}, None)
     note = f"Supplier SKU,Delivered,Unit,Unit cost¶{code},2,case,12.00"
     command("import", "--yes", "--reference", code, content=note)
-    assert (on_hand(cola), balances.get(cola.product_id).value) == ([48], Decimal(24))
+    assert held(cola.product_id) == (48, "24.00")
 
 
 def test_on_a_terminal_people_match_create_and_leave_out(run, monkeypatch, tmp_path):

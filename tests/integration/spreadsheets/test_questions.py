@@ -12,6 +12,7 @@ from store_manager.http import access
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import column_choices
 from store_manager.services.stock import balances
+from store_manager.services.valuation import shown_values
 from tests.support.shop.shops import find_product, new_key, new_product
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice, with_scan
 
@@ -68,7 +69,7 @@ def note(cola, cost=12):
 
 
 def held(product):
-    stock = balances.get(product.product_id)
+    [stock] = shown_values.value_stocks([balances.get(product.product_id)])
     return stock.on_hand, stock.value or 0
 
 

@@ -19,7 +19,6 @@ from store_manager.services.batches import purchase_lines
 from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.options import Target
 from store_manager.services.spreadsheets.sending import Sender
-from store_manager.services.stock import balances, flows
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER, invoicing_shop
 from tests.support.shop.purchasing import held, item, purchase
@@ -277,15 +276,19 @@ def test_an_invoice_without_a_location_finds_the_goods_that_a_branch_has_booked(
     assert (held(cup.product_id, "north"), held(cup.product_id)[0]) == ((10, "25.00"), 0)
 
 
-def test_a_credit_note_returns_goods_at_their_cost_and_is_no_loss(book, mug):
+def test_a_credit_note_returns_goods_at_their_cost_and_is_no_loss(api, book, mug):
+    def read_books():
+        books = api.call("GET", f"/stocks/reports/roll-forward?product_id={mug.product_id}")
+        return books["supplier_returns"], books["cost_of_sales"], books["losses"]
+
     book(invoice_of(mug).ubl())
     note = invoice_of(mug, 4, "8.00", type="381")
     assert "--goods returned" in book(note.ubl(), status=1)
     book(note.ubl(), "--goods", "returned")
-    assert held(mug.product_id) == (6, "17.00")
+    assert held(mug.product_id) == (6, "15.00"), "they leave at the average of 2.50"
+    assert read_books() == ("-8.00", "-2.00", "0.00")
     book(note.cii(), "--undo")
-    undo, back, *_ = map(flows.split, balances.read_back(balances.get(mug.product_id), since=None))
-    assert (back, undo) == ({"supplier_returns": (-4, Decimal(-8))}, {"supplier_returns": (4, Decimal(8))})
+    assert (held(mug.product_id), read_books()) == ((10, "25.00"), ("0.00", "0.00", "0.00"))
 
 
 def test_an_invoice_that_one_store_issues_comes_into_another(api, book, mug):

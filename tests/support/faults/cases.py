@@ -761,6 +761,9 @@ def import_customer(shop):
 # Access
 
 
+case("dismiss_method_change")(lambda _: Call("/journal/method-change/notice"))
+
+
 @case("revoke_key")
 def revoke_key(shop):
     access.with_team(shop)

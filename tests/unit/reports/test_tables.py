@@ -177,6 +177,7 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/sales/flagged",
         "/shop/presets",
         "/journal/period",
+        "/journal/method-change",
         "/tills/{till}/shifts",
         "/tills/{till}/shifts/{shift}/receipts",
         "/tills/{till}/shifts/{shift}/cash-movements",
