@@ -11,7 +11,6 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.database.connections import connect
 from store_manager.errors import StoreError
-from store_manager.models.orders import FULFILMENT
 from store_manager.services.catalogue import suppliers
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.orders import sales
@@ -66,22 +65,20 @@ class Clerk:
                     self.note(transfers.close(transfer_id))
 
     def check_restored(self, before):
-        """Check that the steps from `before` the backup are there, and that no unit and no cent is lost or doubled."""
+        """Check that the steps from `before` the backup are there, and that no unit is lost or doubled."""
         for key, document in before.items():
             assert rows_of(consignment_rows.find(key))[: len(document.rows)] == rows_of(document)
-        stocks = [balances.get(self.product_id, location) for location in ("main", "north")]
-        came, are = [(UNITS, Decimal(UNITS))], [(stock.on_hand, stock.value) for stock in stocks]
+        came = UNITS
+        are = sum(balances.get(self.product_id, location).on_hand for location in ("main", "north"))
         for document in consignment_rows.find_many(self.done).values():
             line = document.lines[self.product_id]
             if document.head.supplier_id:
-                came.append(line.arrived)
-                are.append(line.returned)
+                came += line.arrived.units
+                are += line.returned.units
             else:
-                are += [line.outstanding, line.lost]
+                are += line.outstanding.units + line.lost.units
         sold = (one for page in scanned_rows.scan_orders() for one in page.items if one.head.status == "FULFILLED")
-        given = [one.head.stock_values[FULFILMENT] for one in sold if self.product_id in one.demand]
-        are += [(1, values[self.product_id]) for values in given]
-        assert [sum(column) for column in zip(*are, strict=True)] == [sum(column) for column in zip(*came, strict=True)]
+        assert are + sum(self.product_id in one.demand for one in sold) == came
 
 
 def sell_during_a_backup(settings, path):

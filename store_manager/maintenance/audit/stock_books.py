@@ -99,8 +99,8 @@ class _StoredBooks:
         self._products = product_rows.find_many(product_ids)
         self._former_costs = former_cost_rows.list_many(key for key, one in self._products.items() if one.version > 1)
         self._documents = Documents()
-        for key, row in valuation_rows.find_many(self._valuations).items():
-            self._valuations[key].changes = row.changes  # a change is noted first, so these cover the sources
+        for key, noted in valuation_rows.find_many(self._valuations).items():
+            self._valuations[key].changes = noted.changes  # a change is noted first, so these cover the sources
 
     def judge(self, product_id: UUID) -> Iterator[Finding]:
         """Yield what is wrong with a product's books. It goes forward in time, and so reads each movement once."""

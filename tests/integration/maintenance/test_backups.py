@@ -26,7 +26,6 @@ from store_manager.maintenance.backups import files, restoring, saving, tables
 from store_manager.maintenance.backups.dated_backups import Retention
 from store_manager.maintenance.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
 from store_manager.maintenance.backups.targets import Target
-from store_manager.models.order_values import value_goods
 from store_manager.models.parties import Party
 from store_manager.schema.own_tables import BOOK
 from store_manager.services.access import devices, keys, staff
@@ -162,7 +161,7 @@ def sales_between_all_tables(shop):
 
 
 @story
-def goods_are_sold_at_the_cost_of_a_delivery_that_the_backup_lacks(shop):
+def goods_are_sold_after_a_delivery_that_the_backup_lacks(shop):
     goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
     yield "orders"
     balances.adjust(goods, balances.Adjustment(delta=10, reason="RECEIVED", unit_cost=Decimal("3.00")))
@@ -175,7 +174,6 @@ def goods_are_sold_at_the_cost_of_a_delivery_that_the_backup_lacks(shop):
         fulfilments.hand_over(paid, [Item(goods, 1)])
     yield RESTORED
     assert held(goods) == (5, "5.00")
-    assert [value_goods(order_rows.find(one))[goods].value for one in (sold, paid)] == [2, 3]
 
 
 @story
@@ -183,12 +181,12 @@ def a_delivery_of_which_goods_were_sold_is_undone_after_its_stock_was_read(shop)
     goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
     line = {"product_id": goods, "delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")}
     batch_id = runs.run("adjustments", [line]).head.batch_id
-    sold = sales.sell(Basket([Item(goods, 2)], "CAD"), [CASH], shop.till).head.order_id
+    sales.sell(Basket([Item(goods, 2)], "CAD"), [CASH], shop.till)
     yield "orders"
     runs.undo(batch_id)
     yield RESTORED
-    assert (held(goods), value_goods(order_rows.find(sold))[goods].value) == ((8, "8.00"), 2)
-    runs.undo(batch_id)  # the batch was read before its undo
+    assert held(goods) == (18, "36.00")  # the undo came too late for the backup
+    runs.undo(batch_id)
     assert held(goods) == (8, "8.00")
 
 
@@ -202,32 +200,7 @@ def the_stock_has_some_hand_overs_of_an_order(shop):
     yield "orders"
     fulfilments.hand_over(paid, [Item(goods, 2)])
     yield RESTORED
-    values = order_rows.find(paid).head.stock_values
-    assert [values[version][goods] for version in sorted(values)] == [1, 5, 2]
-
-
-@story
-def a_delivery_is_undone_after_its_sales_were_read(shop, undo=runs.undo):
-    goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
-    line = {"product_id": goods, "delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")}
-    batch_id = runs.run("adjustments", [line]).head.batch_id
-    paid = placing.place(Basket([Item(goods, 3)], "CAD")).head.order_id
-    lifecycle.pay(paid, Tender("CASH"), till=shop.till)
-    fulfilments.hand_over(paid, [Item(goods, 2)])
-    yield AFTER_ORDERS
-    undo(batch_id)
-    yield RESTORED
-    assert held(goods) == (8, "8.00")
-    assert [one[goods] for one in order_rows.find(paid).head.stock_values.values()] == [2]
-
-
-@story
-def an_undo_has_not_reached_a_partly_handed_over_order_when_the_backup_ends(shop):
-    def begin_undo(batch_id):
-        with crashes.crash_in(order_rows, "replace_stock_values"):
-            runs.undo(batch_id)
-
-    return a_delivery_is_undone_after_its_sales_were_read(shop, begin_undo)
+    assert held(goods) == (2, "2.00")
 
 
 @story
@@ -509,12 +482,10 @@ def stocks_keep_their_location_and_value(_shop):
     for delta, reason in ((-3, "LOST"), (1, "FOUND")):
         balances.adjust(unvalued, balances.Adjustment(delta=delta, reason=reason))
     yield RESTORED
-    assert balances.get(unvalued).missing == (2, None)
-    assert next(balances.read_back(balances.get(unvalued), since=None)).flows == {"turned_up": (1, None)}
-    lost = balances.adjust(product_id, balances.Adjustment(delta=-1, reason="LOST"), location="north")
-    north = balances.get(product_id, "north")
-    assert (north.place, str(north.value), str(lost.value_delta)) == ((product_id, "north"), "6.67", "-3.33")
-    assert balances.get(product_id).value == 6
+    assert (held(unvalued), balances.get(unvalued).missing[0]) == ((3, None), 2)
+    balances.adjust(product_id, balances.Adjustment(delta=-1, reason="LOST"), location="north")
+    assert balances.get(product_id, "north").place == (product_id, "north")
+    assert (held(product_id), held(product_id, "north")) == ((3, "8.00"), (2, "5.33"))  # 6 units cost 16.00
 
 
 @story

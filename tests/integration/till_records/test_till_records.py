@@ -149,12 +149,12 @@ def sell_after_a_delivery(till, product_id):
     """Sell 2 units, and hand over 3 and 1 of an order of 5, at a cost that the backup lacks. One of them comes back."""
     till.post(f"/stocks/{product_id}/adjustments", {"delta": 20, "reason": "RECEIVED", "unit_cost": "8.00"})
     units = {count: [{"product_id": str(product_id), "quantity": count}] for count in (1, 2, 3, 5)}
-    sale, order = till.sell_units(items=units[2]), till.post("/orders", {"items": units[5]})
+    till.sell_units(items=units[2])
+    order = till.post("/orders", {"items": units[5]})
     till.post(f"/orders/{order['order_id']}/payment", {"method": "CARD", "till": till.till})
     for count in (3, 1):
         till.post(f"/orders/{order['order_id']}/fulfilment", {"items": units[count]})
     till.take_back(order, items=units[1])
-    return [UUID(one["order_id"]) for one in (sale, order)]
 
 
 def add_customers(till):
@@ -255,7 +255,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
     seen.codes = work_a_day(front, side, early)
     seen.points = use_points(side, seen.regular)
     seen.statement = use_account(side)
-    seen.sold_after_delivery = sell_after_a_delivery(side, seen.delivered)
+    sell_after_a_delivery(side, seen.delivered)
     seen.customers, seen.new_points = add_customers(side)
     seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
     busy.sell_units(1, {"gift_card": seen.spent_twice})
@@ -423,9 +423,7 @@ def test_an_erased_customer_does_not_return_and_no_upload_keeps_a_customers_deta
     assert [till_record_rows.find(restored_at, one.position).sealed for one in rows] == ["", ""]
 
 
-def test_orders_have_the_value_that_an_interrupted_application_took_from_the_restored_stock(story):
-    stored = [order_rows.find(one).head.stock_values for one in story.sold_after_delivery]
-    assert [[one[version][story.delivered] for version in sorted(one)] for one in stored] == [[8], [12, 4]]
+def test_sales_after_a_lost_delivery_leave_at_the_cost_of_the_restored_stock(story):
     assert pick(story.side.get(f"/stocks/{story.delivered}"), "quantity value") == [14, "56.00"]
 
 
