@@ -112,7 +112,7 @@ class _Moves:
     def list_own(self) -> Iterator[Line]:
         """Yield what the stock's own movements add, newest first."""
         history = History(balances.get(*self._place))
-        reader = Reader(history, self._basis, Documents(), self._state.initial)
+        reader = Reader(history, self._basis, Documents(), self._state)
         known = [self._open] if self._accounts.has_open_days else self._closed.values()
         newest_first = history.walk_back(max((one.version for one in known), default=0))
         for movement in takewhile(lambda one: self._since - one.created_at < clocks.USUAL_SKEW, newest_first):

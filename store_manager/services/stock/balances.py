@@ -56,6 +56,7 @@ from store_manager.services.catalogue.products import PRODUCTS, is_awaited, is_o
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
+from store_manager.services.stock import former_values
 from store_manager.services.stock.flows import SETTLING, sold_ahead_of
 from store_manager.services.stock.group_commit import (
     CompletedOperation,
@@ -67,6 +68,7 @@ from store_manager.services.stock.group_commit import (
 from store_manager.services.stock.lots import Lot, at_unit_cost
 from store_manager.services.stock.operations import ANY_SHORTAGE, Balance, Decision, Finds, Operation, Refusal
 from store_manager.services.stock.rules import decide
+from store_manager.services.system import upgrades
 from store_manager.services.unique_values import locks
 
 if TYPE_CHECKING:
@@ -267,7 +269,11 @@ def revalue(
     location: str = MAIN,
 ) -> StockMovement | LedgerMovement:
     """Give the product another cost; return the movement. Raises as `adjust` does, and `StockNotFound`."""
-    get(product_id, location)
+    stock = get(product_id, location)
+    if not (
+        upgrades.is_finished() or former_values.can_keep(stock, product_rows.find(product_id), revaluation.unit_cost)
+    ):
+        upgrades.require_finished("A revaluation that is no exact amount for the units of this stock")
     operation = Operation(
         Action.REVALUE,
         uuid4(),

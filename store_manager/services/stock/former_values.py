@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
 
     from store_manager.dao.stocks import StockChange
+    from store_manager.models.products import Product
     from store_manager.models.stocks import Stock, StockMovement
     from store_manager.services.stock.operations import Decision, Operation
 
@@ -50,12 +51,14 @@ class FormerValues:
 
     def _fill_movement(self, movement: StockMovement, decision: Decision) -> None:
         movement.amount = movement.cost_named = None
+        at_average = self._held.part(movement.delta) if self._held.units else None
         moved = self._move(movement, decision.operation)
+        names_the_average = decision.operation.unit_cost is not None and movement.delta > 0 and moved == at_average
         parts = {flow: _share(moved, units) for flow, units in decision.parts.items()}
         if len(parts) > 1:  # the last part takes the odd cent
             *others, last = parts
             parts[last] = moved.minus(sum_lots(parts[flow] for flow in others))
-        if movement.flows:
+        if movement.flows or names_the_average:
             movement.flows = {flow.value: (units, value) for flow, (units, value) in parts.items()}
         if parts.keys() & flows.LOSSES or movement.reason == MovementReason.CORRECTION:
             self._lost_at = movement.created_at
@@ -102,6 +105,13 @@ class FormerValues:
             given = at_unit_cost(product, delta, product.estimated_cost)
         opening = Lot(delta, given).part(held.units).value if held.units else None
         return None if given is None else given + (opening or ZERO), given or ZERO, opening
+
+
+def can_keep(stock: Stock, product: Product | None, unit_cost: Decimal) -> bool:
+    """Tell whether a revaluation's cost can be read back from the value that it gives a stock."""
+    if product is None or not stock.on_hand:
+        return False
+    return bool(at_unit_cost(product, stock.on_hand, unit_cost) * product.price_per == unit_cost * stock.on_hand)
 
 
 def _share(moved: Lot, units: int) -> Lot:

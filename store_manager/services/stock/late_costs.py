@@ -30,9 +30,13 @@ if TYPE_CHECKING:
 # Deliveries without a purchase order
 
 
-def find_paid(delivery: Movement, later: Iterable[Movement]) -> Decimal | None:
-    """Return what a delivery has cost after these movements, oldest first; None if nobody has said."""
-    paid = stored = flows.paid_of(delivery)
+def find_paid(delivery: Movement, later: Iterable[Movement], *, is_at_average: bool = False) -> Decimal | None:
+    """Return what a delivery has cost after these movements, oldest first; None if nobody has said.
+
+    With `is_at_average`, the value that version 1.5.0 has stored for it is not a cost that anybody has named.
+    """
+    stored = flows.paid_of(delivery)
+    paid = None if is_at_average else stored
     for movement in later:
         for version, flow, units, difference in movement.late_costs:
             if (version, flow, units) == (delivery.sequence, Flow.PURCHASES, 0):

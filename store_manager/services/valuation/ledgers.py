@@ -10,15 +10,16 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager.models.consignments import ConsignmentStatus
-from store_manager.models.stocks import Action
+from store_manager.models.stocks import Action, MovementReason
 from store_manager.models.valuations import PRODUCT_SOURCE, source_of_transfer
 from store_manager.money import ZERO
 from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.requests import long_reports
 from store_manager.services.stock import flows
+from store_manager.services.stock.lots import share_of
 from store_manager.services.system import past_upgrades
 from store_manager.services.valuation import movements, rules
-from store_manager.services.valuation.movements import History, Reader
+from store_manager.services.valuation.movements import History, Reader, StockState
 from store_manager.services.valuation.rules import RECOUNTS, Facts, Figure, Move, NamedCost, Place
 
 if TYPE_CHECKING:
@@ -35,19 +36,6 @@ BOOKING_PERIOD = timedelta(days=7)
 
 _FIRST_COST_NOTE = "The product's first cost"
 """Version 1.5.0 wrote a revaluation with this note. The product's own costs are the fact."""
-
-
-@dataclass
-class StockState:
-    """What the movements of one stock add up to."""
-
-    version: int = 0
-    on_hand: int = 0
-    sold_ahead: int = 0
-    stored_value: Decimal = ZERO
-    """The value of version 1.5.0, whose revaluations have only their difference to it."""
-    initial: dict[int, date] = field(default_factory=dict)
-    """The day of each version that is initial stock."""
 
 
 @dataclass
@@ -70,9 +58,11 @@ class Ledger:
         location = stock.place.location
         state = self.stocks.setdefault(location, StockState())
         history = History(stock, after=state.version)
-        reader = Reader(history, basis, documents, state.initial)
+        reader = Reader(history, basis, documents, state)
         for movement in map(history.get, range(state.version + 1, stock.version + 1)):
             self._note_initial(movement, location, basis)
+            if _came_at_average(movement, state):
+                state.at_average.append(movement.sequence)
             moves = reader.list_moves(movement)
             self.moves += moves
             self._note_sums(movement, location, basis)
@@ -89,7 +79,11 @@ class Ledger:
             return
         is_count = movement.reason == Action.COUNT
         if day := self.find_initial_day(location, movement.dated_at, movement.created_at, basis, is_count=is_count):
-            self.stocks[location].initial[movement.sequence] = day
+            counted = (m.units for m in self.moves if m.figure is Figure.INITIAL_STOCK and m.place.location == location)
+            lacks_later_units = sum(counted) + movements.count_units(movement) < 0  # the first day never had these
+            self.stocks[location].initial[movement.sequence] = (
+                basis.day_of(movement.dated_at) if lacks_later_units else day
+            )
 
     def find_initial_day(
         self, location: str, dated_at: datetime, booked_at: datetime, basis: Basis, *, is_count: bool
@@ -184,12 +178,27 @@ class Ledger:
                     sold_ahead,
                     Decimal(value),
                     {int(key): read_day(day) for key, day in initial.items()},
+                    at_average,
                 )
-                for location, (version, on_hand, sold_ahead, value, initial) in stocks.items()
+                for location, (version, on_hand, sold_ahead, value, initial, at_average) in stocks.items()
             },
             {UUID(key): units for key, units in transfers.items()},
             _unpack_named(counted_costs),
         )
+
+
+def _came_at_average(movement: Movement, before: StockState) -> bool:
+    """Tell whether version 1.5.0 has valued an adjustment at its stock's average, for lack of a cost.
+
+    It stored `flows` to mark the exceptions: a cost that equals the average, and the last average of an empty stock.
+    """
+    stored = movement.moved_value
+    is_adjustment = movement.movement_id == movement.operation_id and movement.reason != Action.COUNT
+    if stored is None or movement.delta <= 0 or not is_adjustment:
+        return False
+    if not before.on_hand:
+        return movement.reason == MovementReason.RECEIVED and bool(movement.flows)
+    return not movement.flows and stored == share_of(before.stored_value, movement.delta, before.on_hand)
 
 
 def _unpack_named(packed: list[tuple[str, str, int]]) -> list[NamedCost]:

@@ -13,6 +13,7 @@ The ledger finds units before it sells them ahead, and takes them off again late
 
 from __future__ import annotations
 
+from dataclasses import dataclass, field
 from functools import cache, lru_cache
 from typing import TYPE_CHECKING
 
@@ -24,12 +25,13 @@ from store_manager.models.consignments import Consignment, StepAction
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.orders import OrderStatus
 from store_manager.models.stocks import Action, MovementReason
+from store_manager.money import ZERO
 from store_manager.services.stock import consignment_moves, flows, late_costs
 from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.valuation.rules import Figure, Move, Place
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Iterable, Iterator
     from datetime import date
     from decimal import Decimal
     from uuid import UUID
@@ -42,6 +44,21 @@ PAGE_SIZE = 200
 PAGES_KEPT = 50
 
 _SELLING = (Action.FULFIL, Action.HAND_OVER, Action.RELEASE)
+
+
+@dataclass
+class StockState:
+    """What the movements of one stock add up to."""
+
+    version: int = 0
+    on_hand: int = 0
+    sold_ahead: int = 0
+    stored_value: Decimal = ZERO
+    """The value of version 1.5.0, whose revaluations have only their difference to it."""
+    initial: dict[int, date] = field(default_factory=dict)
+    """The day of each version that is initial stock."""
+    at_average: list[int] = field(default_factory=list)
+    """The versions of 1.5.0 whose units came without a cost, in their order."""
 
 
 class History:
@@ -93,13 +110,13 @@ class Documents:
 
 
 class Reader:
-    """Turns the movements of one stock into moves. `initial` has the day of each version that is initial stock."""
+    """Turns the movements of one stock into moves. `state` must have read those that it is given."""
 
-    def __init__(self, history: History, basis: Basis, documents: Documents, initial: Mapping[int, date]) -> None:
+    def __init__(self, history: History, basis: Basis, documents: Documents, state: StockState) -> None:
         self._history = history
         self._basis = basis
         self._documents = documents
-        self._initial = initial
+        self._state = state
         self._product_id = history.stock.place.product_id
         self._place = Place(history.stock.place.location)
 
@@ -130,9 +147,9 @@ class Reader:
 
     def _adjust(self, movement: Movement, later: list[Movement]) -> Move:
         """Return the move of a count or an adjustment, with the cost that it has after the `later` movements."""
-        paid = late_costs.find_paid(movement, later)
+        paid = late_costs.find_paid(movement, later, is_at_average=movement.sequence in self._state.at_average)
         move = self._move(movement, find_figure(movement, is_paid=paid is not None), count_units(movement), paid)
-        if day := self._initial.get(movement.sequence):
+        if day := self._state.initial.get(movement.sequence):
             return move._replace(day=day, figure=Figure.INITIAL_STOCK)
         return move
 
@@ -244,6 +261,8 @@ def find_figure(movement: Movement, *, is_paid: bool = False) -> Figure:
     """Return the figure of a count or an adjustment that is no initial stock."""
     if movement.reason == Action.COUNT:
         return Figure.MISSING
+    if movement.reason in flows.SETTLING:  # version 1.3.0 takes back the surplus that it had found for a sale
+        return Figure.SURPLUSES
     if Flow.SUPPLIER_RETURNS in movement.flows:
         return Figure.SUPPLIER_RETURNS
     flow = flows.flow_of(movement.reason, movement.delta)

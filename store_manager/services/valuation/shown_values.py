@@ -18,7 +18,7 @@ from store_manager.models.stocks import Action
 from store_manager.services.stock import balances
 from store_manager.services.valuation import valuations
 from store_manager.services.valuation.bases import Basis
-from store_manager.services.valuation.movements import Documents, History, Reader
+from store_manager.services.valuation.movements import Documents, History, Reader, StockState
 from store_manager.services.valuation.rules import FINE, Figure
 
 if TYPE_CHECKING:
@@ -102,9 +102,11 @@ def _derive_values(place: StockPlace, movements: list[Movement]) -> Iterator[tup
     stock = balances.get(*place)
     stock.version = max(stock.version, *versions)  # a replica may be behind
     history = History(stock, after=min(versions) - 1, known=movements)
-    has_recounts = any(movement.movement_id == movement.operation_id for movement in movements)
-    initial = valuations.find_ledger(place.product_id, basis).state_of(place.location).initial if has_recounts else {}
-    reader = Reader(history, basis, Documents(), initial)
+    has_adjustments = any(movement.movement_id == movement.operation_id for movement in movements)
+    state = (
+        valuations.find_ledger(place.product_id, basis).state_of(place.location) if has_adjustments else StockState()
+    )
+    reader = Reader(history, basis, Documents(), state)
     for movement in movements if costs.first is not None else ():
         if movement.reason == Action.REVALUE:
             yield movement.sequence, _value_revaluation(movement, history, costs, basis)
