@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from cassandra.metadata import Murmur3Token
 
@@ -14,11 +14,14 @@ from store_manager.models.valuations import BUCKETS, ClosedStock, Valuation
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Callable, Iterable, Sequence
     from datetime import date
     from uuid import UUID
 
+RowT = TypeVar("RowT")
+
 MAX_KEYS = 100
+READS_AT_ONCE = 8
 NOTES_PER_BATCH = 20
 
 WHOLE = "*"
@@ -46,7 +49,13 @@ def find_many(product_ids: Iterable[UUID], column: str | None = None) -> dict[UU
 
     Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
     """
-    return {row.product_id: row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND[column].all(ids=ids)}
+    reads = [partial(_FIND[column].all, ids=ids) for ids in chunks.split(product_ids, MAX_KEYS)]
+    return {row.product_id: row for row in _read_together(reads)}
+
+
+def _read_together(reads: Sequence[Callable[[], list[RowT]]]) -> list[RowT]:
+    found = (parallel.run(*some, pool="valuation rows") for some in chunks.split(reads, READS_AT_ONCE))
+    return [row for together in found for rows in together for row in rows]
 
 
 def store(row: Valuation) -> None:
@@ -85,7 +94,7 @@ def find_closed(months: Sequence[tuple[UUID, date]], product_ids: Iterable[UUID]
         for bucket, ids in buckets.items()
         for some in chunks.split(ids, MAX_KEYS)
     ]
-    return [row for some in chunks.split(reads, 8) for rows in parallel.run(*some, pool="closed stock") for row in rows]
+    return _read_together(reads)
 
 
 def insert_closed(row: ClosedStock) -> None:

@@ -227,7 +227,7 @@ ORDER_LINE = Representation(
         "card_id": IdField(attribute="pricing.card_id", description="The gift card that the line loads", **OPTIONAL),
         "unit_cost": CostField(
             attribute="pricing.shown_cost",
-            description="Its `cost` when it was ordered; in a return without an order, the stock's average",
+            description="Its `cost` when it was ordered",
             **OPTIONAL,
         ),
     },

@@ -126,11 +126,12 @@ def value_move(move: Move, costs: Costs, basis: Basis) -> Decimal | None:
 
 
 def _value_revaluation(revaluation: Movement, history: History, costs: Costs, basis: Basis) -> Decimal | None:
-    """Return what the units that this stock had gain over their day's cost."""
-    days_cost = costs.on(basis.day_of(revaluation.created_at))
-    if not revaluation.cost_named or days_cost is None:
-        stored: Decimal | None = revaluation.value_delta
-        return stored
-    later = takewhile(lambda one: one.sequence > revaluation.sequence, history.walk_back())
-    on_hand = history.stock.on_hand - sum(one.delta for one in later)
-    return basis.value(on_hand, basis.to_cost(*revaluation.cost_named) - days_cost)
+    """Return what the stock's units gain at the end of the day. Only its last revaluation of that day shows this."""
+    day = basis.day_of(revaluation.created_at)
+    on_hand = history.stock.on_hand
+    for later in takewhile(lambda one: one.sequence > revaluation.sequence, history.walk_back()):
+        if basis.day_of(later.created_at) > day:
+            on_hand -= later.delta
+        elif later.reason == Action.REVALUE:
+            return basis.to_money(0)
+    return basis.value(on_hand, (costs.after(day) or 0) - (costs.on(day) or 0))
