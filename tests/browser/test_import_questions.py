@@ -153,11 +153,12 @@ def test_a_second_import_corrects_the_cost_of_the_imported_units(page, site, tmp
     file, sku = tmp_path / "products.csv", unique_word()
 
     def choose(cost):
-        file.write_text(f"sku,name,price,cost,quantity\n{sku},Mug,9.00,{cost},10\n")
+        file.write_text(f"sku,name,price,cost,quantity,{sku}\n{sku},Mug,9.00,{cost},10,\n")
         page.open("/office#/import")
         send(page, file)
 
     choose("9.00")
+    page.click(CONFIRM)
     page.click("Import these rows")
     page.see("The import is done.")
     choose("4.00")

@@ -98,9 +98,8 @@ class Report(NamedTuple):
 def read_notice() -> Notice:
     """Return what Home needs to tell of the change."""
     finished_at = _find_finish_time()
-    if finished_at is None:
-        return Notice(None, is_dismissed=False)
-    return Notice(_find_last_day(finished_at), is_dismissed=bool(metadata_rows.find(DISMISSED_AT)))
+    last_day = _find_last_day(finished_at) if finished_at else None
+    return Notice(last_day, is_dismissed=bool(metadata_rows.find(DISMISSED_AT)))
 
 
 def dismiss() -> None:

@@ -2,11 +2,13 @@
 
 from datetime import timedelta
 from decimal import Decimal
+from math import ceil
 
 import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
+from store_manager.dao.indexes import MAX_SHARED_PARTITIONS
 from store_manager.database.stats import StatementStats
 from store_manager.http import middleware
 from store_manager.services.batches import runs
@@ -78,7 +80,8 @@ def test_an_import_with_its_preview(command, ids, headers, cells, name, value):
         command("import", "--yes", content=f"sku,{headers}¶" + "¶".join(f"{sku},{cells}" for sku in SKUS))
     stored = lookups.find_many(PRODUCTS, ids) if name == "price" else balances.find_many(ids)
     assert {getattr(one, name) for one in stored.values()} == {value}
-    assert ROWS < stats.statements <= 2 * ROWS
+    notes = ceil(ROWS / MAX_SHARED_PARTITIONS) if "cost" in headers else 0  # that each product's value is outdated
+    assert ROWS < stats.statements <= 2 * ROWS + notes
 
 
 @pytest.mark.usefixtures("ids")

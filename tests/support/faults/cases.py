@@ -14,10 +14,12 @@ from uuid import UUID
 
 from store_manager import clocks
 from store_manager.dao import mails as mail_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.models import GiftCard
 from store_manager.models.shop import LoyaltyRule
 from store_manager.models.staff import MAX_PIN_ATTEMPTS, Approval
+from store_manager.services.reports import method_change
 from store_manager.services.samples import pictures
 from store_manager.services.system import restores
 from store_manager.services.till_records import uploads
@@ -758,10 +760,13 @@ def import_customer(shop):
     return Call("/batches/customers", {"lines": [line | {"credit_limit": 20}]})
 
 
+@case("dismiss_method_change")
+def dismiss_method_change(_shop):
+    metadata_rows.record(method_change.DISMISSED_AT, "")
+    return Call("/journal/method-change/notice", read="/journal/method-change/notice")
+
+
 # Access
-
-
-case("dismiss_method_change")(lambda _: Call("/journal/method-change/notice"))
 
 
 @case("revoke_key")
