@@ -6,6 +6,7 @@ the same seed, so `Shop.trade` does the same in both. It needs the locations `no
 
 import os
 from collections import Counter
+from contextlib import contextmanager
 from datetime import timedelta
 from decimal import Decimal
 from functools import cached_property
@@ -15,6 +16,7 @@ from uuid import UUID
 from store_manager import clocks
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from tests.support.database import keyspaces
 from tests.support.shop import shops
 from tests.support.shop.purchasing import held, item, new_goods, purchase, transfer
 from tests.support.shop.sale_items import pick
@@ -36,6 +38,17 @@ def note_moment():
     moment = clocks.now()
     until(lambda: clocks.now() > moment)
     return f"{moment.isoformat(timespec='milliseconds')}Z"
+
+
+@contextmanager
+def own_sales_sums(database):
+    """For a test that travels and reads margins. Sums that were kept in its future would hide another test's sales."""
+    tables = ["location_sums", "sales_sums", "large_sales_sums"]
+    keyspaces.truncate(database, database.keyspace, tables)
+    try:
+        yield
+    finally:
+        keyspaces.truncate(database, database.keyspace, tables)
 
 
 class Shop(Stockroom):

@@ -232,11 +232,13 @@ def test_a_photo_is_stored_small_upright_and_without_metadata(api):
     assert (client.delete(path).status_code, client.get(path).status_code) == (204, 404)
 
 
-def test_a_new_cost_changes_neither_margins_nor_the_value_of_the_stock(api):
+@pytest.mark.usefixtures("after_set_up")
+def test_a_new_cost_changes_neither_margins_nor_the_value_of_the_stock(api, travel):
     category = code()
     cheese, unknown = create(api, 2000, unit="g", cost=20, category=category), create(api, 5, category=category)
     sale = api.sell(one(cheese, quantity=750, unit="g"), one(unknown))
-    api.call("PATCH", url(cheese), cost=30)
+    with travel.by(days=1):  # on the stock's first day, it would correct the first cost
+        api.call("PATCH", url(cheese), cost=30)
     api.on(sale, "returns", items=[one(cheese, quantity=250)])
     margins = {line["name"]: line for line in api.call("GET", "/orders/reports/margins?by=category")["margins"]}
     assert pick(margins[category], "revenue costed_revenue cost margin percent") == (

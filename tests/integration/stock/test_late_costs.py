@@ -19,7 +19,7 @@ from tests.support.shop import shops
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import held, item, new_goods, purchase, transfer
 from tests.support.shop.sale_items import pick
-from tests.support.stories import Shop, note_moment
+from tests.support.stories import Shop, note_moment, own_sales_sums
 
 pytestmark = pytest.mark.usefixtures("after_set_up")
 
@@ -31,8 +31,9 @@ def _chain(database):  # noqa: ARG001
 
 
 @pytest.fixture
-def shop(app):
-    return Shop(app)
+def shop(app, database):
+    with own_sales_sums(database):
+        yield Shop(app)
 
 
 @pytest.mark.parametrize(("came", "at_north"), [(0, "20.00"), (1, "200.00")])

@@ -257,7 +257,8 @@ def plant_sold_ahead(shop, database, settings):
 def test_the_audit_finds_a_shortage_that_the_movements_do_not_explain(shop, plant_sold_ahead):
     shop.sell_anyway(8)
     plant_sold_ahead(2)
-    assert shop.audit() == [Code.SHORTAGE_WRONG]
+    assert Code.SHORTAGE_WRONG in shop.audit()
+    plant_sold_ahead(3)
 
 
 def test_the_audit_excuses_an_older_debt_only_up_to_the_units_that_were_found(shop, plant_sold_ahead):

@@ -10,7 +10,7 @@ from store_manager import clocks
 from tests.support.shop import shops
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import item, transfer
-from tests.support.stories import Shop, note_moment
+from tests.support.stories import Shop, note_moment, own_sales_sums
 
 pytestmark = pytest.mark.usefixtures("after_set_up")
 
@@ -22,8 +22,9 @@ def _chain(database):  # noqa: ARG001
 
 
 @pytest.fixture
-def shop(app):
-    return Shop(app)
+def shop(app, database):
+    with own_sales_sums(database):
+        yield Shop(app)
 
 
 def receive(shop, units, unit_cost, location="main"):
