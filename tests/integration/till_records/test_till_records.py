@@ -3,7 +3,7 @@
 from dataclasses import replace
 from decimal import Decimal
 from types import SimpleNamespace
-from uuid import UUID, uuid4
+from uuid import uuid4
 
 import pytest
 from structlog.testing import capture_logs
