@@ -122,8 +122,8 @@ def test_returned_units_go_back_into_the_stock_unless_they_are_written_off() -> 
     assert (order.head.version, order.returns) == (read.head.version, read.returns)
     assert (read.head.status, read.head.settled, read.refunded) == ("FULFILLED", True, Decimal("80.98"))
     assert [(line.handed_over, line.returned) for line in read.present_lines] == [(3, 2), (2, 2)]
-    [movement, *_] = movements_of(mouse.product_id)
-    assert (movement.reason, movement.delta, movement.order_id, movement.note) == ("RETURNED", 1, order_id, "Too small")
+    newest = [(one.reason, one.delta, one.order_id, one.note) for one in movements_of(mouse.product_id)[:2]]
+    assert newest == [("DAMAGED", 0, order_id, "Too small"), ("RETURNED", 1, order_id, "Too small")]
 
 
 def test_never_more_comes_back_than_was_handed_over() -> None:
