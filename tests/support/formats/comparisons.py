@@ -39,6 +39,8 @@ RECOMPUTED = (
     r"/orders/reports/journal\S+include=stock \.balances\.(inventory|goods_received|cost_of_goods_sold) .*",
     r"/orders/reports/journal\S+include=stock \.balances\.(goods_in_transit|stock_transfers|stock_losses) .*",
     rf"/orders/reports/margins\S+ \.margins\.{AVERAGED}\.(cost|margin|percent|written_off)",
+    # Kettles that have not left cost the average, too. Version 1.0.0 kept no record of the brie's earlier cost.
+    r"/orders/reports/margins\S+ \.margins\.(Ket-1|BRIE)\.(cost|margin|percent)",
     r"/orders/reports/locations\S+ \.locations\.\d\.margin",
 )
 
