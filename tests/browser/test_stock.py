@@ -99,7 +99,7 @@ def test_a_stocktake_keeps_what_is_sold_between_counting_and_booking(page, site)
     site.post("/sales", {"items": items, "payments": [{"method": "CARD"}]})
     page.click("Finish stocktake")
     page.see("1 count differs from the stock")
-    assert f"{product['name']} Booked as stock brought in 60 -2 58" in page.dialog()
+    assert f"{product['name']} Recorded as stock brought in 60 -2 58" in page.dialog()
     page.check("stocktake-differences")
     page.click("Back to the list")
     assert on_hand(site, product) == 60
