@@ -37,7 +37,6 @@ SENTENCES = {
     "journal_sums_failed": "The sums of the accounting journal could not be made.",
     "journal_sums_put_off": "The sums of the accounting journal are put off.",
     "kept_backups_not_shared": "The list of the backups to keep could not be stored in the database.",
-    "late_cost_out_of_reach": "A cost was entered too late to correct a product's earlier movements.",
     "machine_not_watched": "The machine's disk could not be checked.",
     "mail_failed": "The sending of e-mail has failed.",
     "mail_not_sent": "An e-mail was not sent.",

@@ -129,7 +129,6 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "CONSIGNMENT_STATE_CONFLICT": ProblemType(
         409, "The transfer or purchase order does not allow this now", "`detail` says what it allows."
     ),
-    "TOO_LATE_TO_CORRECT": ProblemType(409, "Too late to correct", "Count or revalue the product's stocks instead."),
     "TOO_MANY_UNITS": ProblemType(
         409, "More units than the transfer or purchase order has", "`lines` says how many can arrive or go back."
     ),

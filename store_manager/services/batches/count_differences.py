@@ -76,7 +76,9 @@ def _book(line: Line, units: int, ledger: Ledger, costs: Costs, basis: Basis) ->
     now = clocks.now()
     counted_at = line.given.get("counted_at") or now
     count = Move(basis.day_of(counted_at), Place(line.location), Figure.MISSING, units)
-    if first_day := ledger.find_initial_day(line.location, counted_at, now, basis, is_count=True):
+    first_day = ledger.find_initial_day(line.location, counted_at, now, basis, is_count=True)
+    beyond = ledger.count_beyond_initial(line.location, count.day, units)
+    if first_day and abs(beyond) <= abs(units - beyond):
         initial = count._replace(day=first_day, figure=Figure.INITIAL_STOCK)
         return Difference(units, shown_values.value_move(initial, costs, basis), Booking.INITIAL_STOCK)
     of_that_day = [move for move in ledger.moves if (move.day, move.place) == (count.day, count.place)]

@@ -20,7 +20,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.database import context
-from store_manager.errors import Conflict, Contended, NotFound
+from store_manager.errors import Conflict, Contended, NotFound, ReportNotReady
 from store_manager.models.changes import CHANGED, LOCATION
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, next_month
@@ -133,7 +133,12 @@ def close(month: date) -> tuple[MonthClosing, bool]:
             log = closing_rows.list_all(serial=True)
             if covering := [closing for closing in _list_valid(log) if closing.month >= month]:
                 return covering[-1], False
-            if closing := _try_to_close(month, len(log) + 1, callers.caller_name()):
+            try:
+                closing = _try_to_close(month, len(log) + 1, callers.caller_name())
+            except ReportNotReady as error:
+                message = f"{month:%Y-%m} is still being closed. Send the same request again to learn the outcome."
+                raise ReportNotReady(message, **error.details) from error
+            if closing:
                 return closing, True
     raise Contended(f"Late sales of {month:%Y-%m} are still arriving. Close it when the tills have sent them all.")
 

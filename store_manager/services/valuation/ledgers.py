@@ -79,11 +79,19 @@ class Ledger:
             return
         is_count = movement.reason == Action.COUNT
         if day := self.find_initial_day(location, movement.dated_at, movement.created_at, basis, is_count=is_count):
-            counted = (m.units for m in self.moves if m.figure is Figure.INITIAL_STOCK and m.place.location == location)
-            lacks_later_units = sum(counted) + movements.count_units(movement) < 0  # the first day never had these
-            self.stocks[location].initial[movement.sequence] = (
-                basis.day_of(movement.dated_at) if lacks_later_units else day
-            )
+            state, units = self.stocks[location], movements.count_units(movement)
+            state.initial[movement.sequence] = day
+            if beyond := self.count_beyond_initial(location, basis.day_of(movement.dated_at), units):
+                state.beyond_initial[movement.sequence] = beyond
+
+    def count_beyond_initial(self, location: str, day: date, units: int) -> int:
+        """Return what a recount misses beyond the initial stock, or what it finds of its own day's missing units."""
+        own = [move for move in self.moves if move.place == (location, False)]
+        if units < 0:
+            initial = sum(move.units for move in own if move.figure is Figure.INITIAL_STOCK)
+            return min(max(initial, 0) + units, 0)
+        missed = -sum(move.units for move in own if move.figure in RECOUNTS and move.day == day)
+        return min(max(missed, 0), units)
 
     def find_initial_day(
         self, location: str, dated_at: datetime, booked_at: datetime, basis: Basis, *, is_count: bool
@@ -178,9 +186,10 @@ class Ledger:
                     sold_ahead,
                     Decimal(value),
                     {int(key): read_day(day) for key, day in initial.items()},
+                    {int(key): units for key, units in beyond.items()},
                     at_average,
                 )
-                for location, (version, on_hand, sold_ahead, value, initial, at_average) in stocks.items()
+                for location, (version, on_hand, sold_ahead, value, initial, beyond, at_average) in stocks.items()
             },
             {UUID(key): units for key, units in transfers.items()},
             _unpack_named(counted_costs),

@@ -57,6 +57,8 @@ class StockState:
     """The value of version 1.5.0, whose revaluations have only their difference to it."""
     initial: dict[int, date] = field(default_factory=dict)
     """The day of each version that is initial stock."""
+    beyond_initial: dict[int, int] = field(default_factory=dict)
+    """The units of such a version that are a difference all the same, since initial stock is never negative."""
     at_average: list[int] = field(default_factory=list)
     """The versions of 1.5.0 whose units came without a cost, in their order."""
 
@@ -127,10 +129,10 @@ class Reader:
         if movement.reason == Action.CORRECT_COST:
             delivery = self._history.get(movement.late_costs[0][0])
             later = [*self._history.list_between(delivery, movement), movement]
-            return [self._adjust(delivery, later[:-1]).negated(), self._adjust(delivery, later)]
+            return [*map(Move.negated, self._adjust(delivery, later[:-1])), *self._adjust(delivery, later)]
         if movement.order_id and movement.reason in (*_SELLING, Action.RETURN, MovementReason.DAMAGED):
             return self._list_sold(movement)
-        return [self._read_adjustment(movement)] if count_units(movement) else []
+        return self._read_adjustment(movement) if count_units(movement) else []
 
     def _move(self, movement: Movement, figure: Figure, units: int, paid: Decimal | None = None) -> Move:
         cents = None if paid is None else self._basis.to_cents(paid)
@@ -138,20 +140,23 @@ class Reader:
 
     # Counts and adjustments
 
-    def _read_adjustment(self, movement: Movement) -> Move:
+    def _read_adjustment(self, movement: Movement) -> list[Move]:
         if original := self._find_undone(movement):
-            return self._adjust(original, self._history.list_between(original, movement)).negated()
+            return list(map(Move.negated, self._adjust(original, self._history.list_between(original, movement))))
         if count := self._find_corrected_count(movement):
-            return self._adjust(count, [])._replace(units=count_units(movement))
+            return [self._adjust(count, [])[-1]._replace(units=count_units(movement))]
         return self._adjust(movement, [])
 
-    def _adjust(self, movement: Movement, later: list[Movement]) -> Move:
-        """Return the move of a count or an adjustment, with the cost that it has after the `later` movements."""
+    def _adjust(self, movement: Movement, later: list[Movement]) -> list[Move]:
+        """Return the moves of a count or an adjustment, with the cost that it has after the `later` movements."""
         paid = late_costs.find_paid(movement, later, is_at_average=movement.sequence in self._state.at_average)
         move = self._move(movement, find_figure(movement, is_paid=paid is not None), count_units(movement), paid)
-        if day := self._state.initial.get(movement.sequence):
-            return move._replace(day=day, figure=Figure.INITIAL_STOCK)
-        return move
+        day = self._state.initial.get(movement.sequence)
+        if day is None:
+            return [move]
+        beyond = self._state.beyond_initial.get(movement.sequence, 0)
+        initial = move._replace(day=day, figure=Figure.INITIAL_STOCK, units=move.units - beyond)
+        return [initial, move._replace(units=beyond, paid=None)] if beyond else [initial]
 
     def _find_undone(self, undo: Movement) -> Movement | None:
         earlier = self._history.walk_back(undo.sequence - 1) if flows.is_undo(undo) else ()
@@ -266,7 +271,8 @@ def find_figure(movement: Movement, *, is_paid: bool = False) -> Figure:
     if Flow.SUPPLIER_RETURNS in movement.flows:
         return Figure.SUPPLIER_RETURNS
     flow = flows.flow_of(movement.reason, movement.delta)
-    return Figure.CORRECTED if flow is Flow.SURPLUSES and not is_paid else Figure(flow)
+    was_there = flow is Flow.SURPLUSES and not is_paid and movement.reason != MovementReason.RETURNED
+    return Figure.CORRECTED if was_there else Figure(flow)
 
 
 def list_lost(transfer: Consignment, product_id: UUID, basis: Basis) -> Iterator[Move]:

@@ -142,7 +142,7 @@ def test_the_month_of_the_manual_gives_its_figures_on_each_day(shop):
 
 def test_the_french_page_has_the_same_figures():
     french = (DOCS / "fr/stock-value.md").read_text()
-    assert len(EXAMPLES) == 15
+    assert len(EXAMPLES) == 16
     assert re.findall(r"\d+", french) == re.findall(r"\d+", MANUAL)
 
 

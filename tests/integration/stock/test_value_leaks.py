@@ -51,6 +51,13 @@ def test_the_last_unit_after_a_surplus_and_a_dear_delivery_has_the_average_cost(
     assert shop.read_figures()["closing"] == Decimal(value)
 
 
+def test_a_return_without_an_order_does_not_hide_what_a_count_has_missed(shop):
+    receive(shop, 20, 10)
+    shop.count(14)
+    shop.call("POST", f"/stocks/{shop.product_id}/adjustments", delta=6, reason="RETURNED")
+    assert shop.read_figures() == {"purchases": 200, "losses": -60, "surpluses": 60, "closing": 200}
+
+
 @pytest.mark.parametrize("typed", [(0,), (400,), (4, 0, 400)])
 def test_a_count_by_mistake_leaves_no_trace_if_it_is_corrected_on_its_day(shop, typed):
     receive(shop, 100, 4)

@@ -115,7 +115,18 @@ class Accountant:
                 supplied.add(location)
             if event.kind is not Kind.CORRECTION or not is_owned:
                 events.append(event)
-            elif location in initial and initial[location].units:
+                continue
+            if event.units < 0:
+                beyond = min((initial[location].units if location in initial else 0) + event.units, 0)
+            else:
+                of_day = (
+                    one for one in events if (one.kind, one.day, one.location) == (event.kind, event.day, location)
+                )
+                beyond = min(max(-sum(one.units for one in of_day), 0), event.units)
+            if beyond:
+                events.append(replace(event, units=beyond))
+                event.units -= beyond
+            if location in initial and initial[location].units:
                 initial[location].units += event.units
             else:
                 event.kind = Kind.INITIAL_STOCK
