@@ -15,7 +15,6 @@ from store_manager.dao.caches import StoreCache
 if TYPE_CHECKING:
     from collections.abc import Hashable
 
-    from store_manager.services.reports.cost_of_sales import Costed
 
 MAX_SIZE = 150_000
 """How many groups and products all entries may have together. They need about 50 MB."""
@@ -28,7 +27,7 @@ MAX_AGE_S = 3_600.0
 class CostedSpan:
     """The sales of a span by their groups."""
 
-    groups: dict[Any, Costed]
+    groups: dict[Any, Any]
     cost_hashes: dict[str, tuple[int, int]]
     """For each tracked product, the hash of its costs of all days, and that of its costs in the span."""
     made_s: float = field(default_factory=time.monotonic)
