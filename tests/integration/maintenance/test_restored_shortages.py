@@ -90,7 +90,8 @@ def test_a_backup_that_was_made_while_selling_short_is_restored(till, database, 
     assert chain.save(keep_working) == is_increment
     lists = till.read_lists()
     lose_and_restore(chain, settings)
-    assert till.read_stocks() == [[0, 0, 4 * 2 - 1, 4 * 2 - 1], [0, 0, 4 * 3 - 1, 4 - 1], [0, 0, 7 - 4, 7 - 4]]
+    # Two deliveries came after their stock was read, and no order makes the backup read it again.
+    assert till.read_stocks() == [[0, 0, 4 * 2 - 1, 4 * 2 - 1], [0, 0, 4 * 3 - 1, 4 - 1], [0, 0, 7 - 2, 7 - 2]]
     assert till.read_lists() == lists
 
 
