@@ -79,7 +79,8 @@ class _PreparedCase:
         self._done, self._after = self._settle(server.tables.state, RECOVERED)
         assert self._answer == (self._call.refused or SUCCESS), response.text
         assert self._answer != SUCCESS or self._before != self._after, "the request has no visible effect"
-        assert not [shown for shown in self._before + self._after if shown[0] == "audit"]
+        findings = [shown for shown in self._before + self._after if shown[0] == "audit"]
+        assert not findings, findings
 
     def play(self, fault, at):
         server = self._server
