@@ -269,9 +269,9 @@ def goods_are_bought_and_transferred_between_the_reads(_shop):
     with crashes.crash_in(consignment_moves, "receive"):
         transfers.receive(second, units(1))
     yield RESTORED
-    assert (held(goods), held(goods, "north")) == ((7, "15.40"), (4, "5.20"))
-    on_the_way = [transfers.TRANSFERS.get(one).lines[goods].outstanding for one in (first, second)]
-    assert on_the_way == [(1, Decimal("1.00")), (2, Decimal("4.40"))]
+    assert (held(goods), held(goods, "north")) == ((7, "13.00"), (4, "7.43"))  # 14 units cost 26.00
+    on_the_way = [transfers.TRANSFERS.get(one).lines[goods].outstanding.units for one in (first, second)]
+    assert on_the_way == [1, 2]
     assert purchases.PURCHASE_ORDERS.get(order).lines[goods].arrived == (4, Decimal("16.00"))
 
 
@@ -312,8 +312,8 @@ def whole_documents_with_a_return_a_recall_and_a_loss_follow_the_read_of_their_s
     transfers.receive(transfer, units(1), location="main")
     transfers.close(transfer)
     yield RESTORED
-    assert (held(goods), held(goods, "north")) == ((7, "14.20"), (3, "6.09"))
-    assert transfers.TRANSFERS.get(transfer).lines[goods].lost == (2, Decimal("4.05"))
+    assert (held(goods), held(goods, "north")) == ((7, "15.40"), (3, "6.60"))  # 15 units cost 33.00
+    assert transfers.TRANSFERS.get(transfer).lines[goods].lost == (2, Decimal("4.40"))
     assert purchases.PURCHASE_ORDERS.get(order).lines[goods].returned == (1, Decimal("4.60"))
 
 

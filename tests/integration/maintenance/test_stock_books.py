@@ -76,7 +76,11 @@ def test_a_delivery_during_the_audit_is_no_finding(shop, monkeypatch):
 
 
 def test_units_that_the_books_lack_are_found(shop, monkeypatch):
-    monkeypatch.setattr(movements.Reader, "_read_adjustment", lambda reader, one: reader._move(one, "lost", 0))
+    def overlook_losses(reader, movement):
+        return [] if movement.reason == "LOST" else list_moves(reader, movement)
+
+    list_moves = movements.Reader.list_moves
+    monkeypatch.setattr(movements.Reader, "list_moves", overlook_losses)
     shop.adjust(shop.units(1), -1, reason="LOST")
     assert [(one.code, one.what) for one in audit(shop)] == [
         (Code.STOCK_BOOKS_WRONG, "The stock has 5 units, but its books have 6")
