@@ -314,8 +314,9 @@ def apply_with_crashes(till, product_id):
     apply_orders, work, due = stock_replay.apply_orders, work_between_attempts(TillClient(till.app), product_id), []
 
     def follow_and_die(place, *arguments, **options):
+        on_hand = balances.get(*place).on_hand if place.product_id == product_id else 0
         followed = apply_orders(place, *arguments, **options)
-        if place.product_id == product_id and followed.values:
+        if place.product_id == product_id and balances.get(*place).on_hand < on_hand:
             due.append(work)
             raise DatabaseUnavailable("The process dies here.")
         return followed
