@@ -291,7 +291,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
 
 
 def work_between_attempts(till, product_id):
-    """Change the stock after each attempt that died, before its order had got the value of the units."""
+    """Change the stock after each attempt that died just after it took units."""
     line = {"product_id": str(product_id), "delta": 10, "reason": "RECEIVED", "unit_cost": "90.00"}
 
     def deliver():
