@@ -10,7 +10,9 @@ from cassandra.cqlengine import columns
 class FrozenMap(columns.Map):
     """A map that is written whole."""
 
-    def __init__(self, key_type: columns.Text, value_type: columns.Tuple | columns.BigInt | columns.Date) -> None:
+    def __init__(
+        self, key_type: columns.Text, value_type: columns.Tuple | columns.BigInt | columns.Date | columns.Decimal
+    ) -> None:
         super().__init__(key_type, value_type)
         self._freeze_db_type()
 

@@ -77,8 +77,8 @@ class ClosedMoney(StoreModel):
     location = columns.Text(partition_key=True)
     """A location, whose time zone gave the days, or `all` with the days of the main location."""
     day = columns.Date(primary_key=True)
-    figures = columns.Text()
-    corrections = columns.Text()
+    figures = FrozenMap(columns.Text(), columns.Decimal())
+    corrections = FrozenMap(columns.Text(), columns.Decimal())
     """Only on a closing's first day: what was booked for earlier months after they had been closed."""
-    totals = columns.Text()
-    """Only on its last day: the running totals at the end. The three texts are `Figures`, like the journal's sums."""
+    totals = FrozenMap(columns.Text(), columns.Decimal())
+    """Only on its last day: the running totals at the end. The three maps have the keys of `Figures`."""

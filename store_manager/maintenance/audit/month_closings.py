@@ -62,12 +62,11 @@ def _judge(closing: MonthClosing, former: MonthClosing | None) -> Iterator[Findi
 
 
 def _add_up(before: Figures, rows: list[ClosedMoney]) -> bool:
-    has_totals = bool(rows) and rows[-1].totals is not None
-    return has_totals and closed_money.sum_rows(rows).add_all(before) == Figures.decode(rows[-1].totals)
+    return bool(rows and closed_money.sum_rows(rows).add_all(before) == rows[-1].totals)
 
 
 def _find_differing_day(rows: list[ClosedMoney], booked: dict[date, Figures]) -> date | None:
-    frozen = {row.day: Figures.decode(row.figures) for row in rows}
+    frozen = {row.day: row.figures for row in rows}
     return min((day for day in {*frozen, *booked} if frozen.get(day, {}) != booked.get(day, {})), default=None)
 
 

@@ -60,9 +60,9 @@ def list_rows(
                     closing_id=closing_id,
                     location=location,
                     day=day,
-                    figures=figures.encode(),
-                    corrections=corrections.encode() if corrections else None,
-                    totals=totals.encode() if day == last_day else None,
+                    figures=dict(figures),
+                    corrections=dict(corrections),
+                    totals=dict(totals) if day == last_day else {},
                 )
 
 
@@ -88,15 +88,15 @@ def has_all_bookings(closing: MonthClosing, timezones: Mapping[str, tzinfo]) -> 
 def read_totals(closing: MonthClosing, location: str) -> Figures:
     """Return the running totals at a closing's end. A location that was added later has none."""
     rows = closing_rows.list_money(closing.closing_id, location, closing.last_day, closing.last_day)
-    return Figures.decode(rows[0].totals) if rows else Figures()
+    return Figures(rows[0].totals) if rows else Figures()
 
 
 def sum_rows(rows: list[ClosedMoney]) -> Figures:
     """Return the sum of closed days, with their corrections."""
     whole = Figures()
     for row in rows:
-        whole.add_all(Figures.decode(row.figures))
-        whole.add_all(Figures.decode(row.corrections or "{}"))
+        whole.add_all(row.figures)
+        whole.add_all(row.corrections)
     return whole
 
 
@@ -142,7 +142,7 @@ class MoneyBooks:
     def sum_by_day(self) -> dict[date, Figures]:
         """Return each day's own bookings, without corrections."""
         days = self.days
-        sums = {row.day: Figures.decode(row.figures) for row in self._list_closed_rows()}
+        sums = {row.day: Figures(row.figures) for row in self._list_closed_rows()}
         for day in journal.list_local_days(max(days.start, self.first_open_day), days.end, days.timezone):
             sums[day] = journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location)
         return sums
@@ -157,7 +157,7 @@ class MoneyBooks:
         following = next((one for one in self.closings if one.number > closing.number), None)
         if following:
             rows = closing_rows.list_money(following.closing_id, location, day, day)
-            return Figures.decode(rows[0].corrections or "{}") if rows else Figures()
+            return Figures(rows[0].corrections) if rows else Figures()
         end = clocks.bounds_of_day(closing.last_day, self.days.timezone)[1]
         return subtract(journal.total(journal.FIRST_TIME, end).at(location), read_totals(closing, location))
 

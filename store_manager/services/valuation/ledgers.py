@@ -18,7 +18,7 @@ from store_manager.services.requests import long_reports
 from store_manager.services.stock import flows
 from store_manager.services.stock.lots import share_of
 from store_manager.services.system import past_upgrades
-from store_manager.services.valuation import movements, rules
+from store_manager.services.valuation import movements, packing, rules
 from store_manager.services.valuation.movements import History, Reader, StockState
 from store_manager.services.valuation.rules import RECOUNTS, Facts, Figure, Move, NamedCost, Place
 
@@ -164,9 +164,7 @@ class Ledger:
         ]
         stocks = {location: list(vars(state).values()) for location, state in self.stocks.items()}
         transfers = {key.hex: units for key, units in self.transfers.items()}
-        return json.dumps(
-            [moves, self.revaluations, stocks, transfers, self.counted_costs], default=str, separators=(",", ":")
-        )
+        return packing.dump([moves, self.revaluations, stocks, transfers, self.counted_costs])
 
     @classmethod
     def unpack(cls, text: str) -> Ledger:

@@ -1,11 +1,13 @@
-"""How costs, totals and books are stored: as JSON arrays, with each day as its ordinal. Closings keep this format."""
+"""How costs, totals and books are stored: as JSON arrays, with each day as its ordinal. Closings keep this format.
+
+They are packed like the sums of sales, because the driver needs about ten times as long to read a list of tuples.
+"""
 
 from __future__ import annotations
 
 import json
 from collections import defaultdict
 from datetime import date
-from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.services.valuation.rules import Costs, Entry, Figure, Place, Totals
@@ -13,7 +15,6 @@ from store_manager.services.valuation.rules import Costs, Entry, Figure, Place, 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable
 
-_dump = partial(json.dumps, separators=(",", ":"), sort_keys=True)  # orjson's numbers end at 64 bits
 _FIGURES = {figure.value: figure for figure in Figure}
 
 
@@ -25,10 +26,15 @@ class Books(NamedTuple):
     entries: list[Entry]
 
 
+def dump(packed: object) -> str:
+    """Return compact JSON. The numbers of orjson would end at 64 bits."""
+    return json.dumps(packed, default=str, separators=(",", ":"), sort_keys=True)
+
+
 def pack_costs(costs: Costs) -> str:
     """Return costs as JSON."""
     changes = [(day.toordinal(), *of_day) for day, *of_day in costs.changes]
-    return _dump([costs.first, costs.first_day and costs.first_day.toordinal(), changes])
+    return dump([costs.first, costs.first_day and costs.first_day.toordinal(), changes])
 
 
 def unpack_costs(text: str) -> Costs:
@@ -40,7 +46,7 @@ def unpack_costs(text: str) -> Costs:
 
 def pack_totals(totals: Totals) -> str:
     """Return running totals as JSON."""
-    return _dump(sorted((*place, figure, *total) for (place, figure), total in totals.items() if any(total)))
+    return dump(sorted((*place, figure, *total) for (place, figure), total in totals.items() if any(total)))
 
 
 def unpack_totals(text: str) -> Totals:
@@ -55,7 +61,7 @@ def pack_books(before: Totals, entries: Iterable[Entry], *, has_cost: bool) -> s
         add_to_opening(books[place.location][0], place, figure, units, cents)
     for day, place, figure, units, cents, is_correction in entries:
         books[place.location][1].append((day.toordinal(), +place.is_transit, figure, units, cents, +is_correction))
-    return _dump([has_cost, {location: one for location, one in books.items() if one[1] or any(map(any, one[0]))}])
+    return dump([has_cost, {location: one for location, one in books.items() if one[1] or any(map(any, one[0]))}])
 
 
 def add_to_opening(opening: list[list[int]], place: Place, figure: Figure, units: int, cents: int) -> None:

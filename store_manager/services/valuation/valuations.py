@@ -194,11 +194,13 @@ class Sources:
         )
         totals = packing.unpack_totals(self._totals.get(product_id) or "[]")
         result = rules.value(facts, Closed(closing.last_day, totals) if closing else None)
+        # An import notes nothing, and neither does a sale that is the product's first move.
+        is_noted = product.state != ResourceState.DRAFT and result.costs.first_day is not None
         row = Valuation(
             product_id=product_id,
             versions=versions,
             read_at=self._read_at,
-            trusts_changes=self._trusts_changes and product.state != ResourceState.DRAFT,  # an import notes nothing
+            trusts_changes=self._trusts_changes and is_noted,
             basis=basis.describe(versions),
             cost=result.costs.after(date.max),
             costs=packing.pack_costs(result.costs),

@@ -269,7 +269,7 @@ def test_the_audit_finds_a_changed_day_and_notes_a_booking_that_the_closing_lack
     points = Figures().add(Figure.POINTS_EARNED, 1).encode()
     journal_rows.add(str(bookings.Position(noon, bookings.ORDER, str(uuid4()), "points")), points)
     [day] = closing_rows.list_money(closing_id, "main", noon.date(), noon.date())
-    closing_rows.insert_money(day.replace(figures=points))
+    closing_rows.insert_money(day.replace(figures=dict(Figures.decode(points))))
     assert audit() == [("closed_money 2019-12 all", Severity.NOTE), ("closed_money 2019-12 main", Severity.WRONG)]
 
 

@@ -5,12 +5,13 @@ from store_manager.models import MODELS
 from store_manager.schema.tables import declared_tables
 
 
-def test_a_backup_leaves_out_only_the_tables_that_describe_the_cluster():
+def test_a_backup_leaves_out_only_the_tables_that_describe_the_cluster_and_the_valuations():
     assert {table.name for table in declared_tables(MODELS)} - set(list_copiers()) == {
         "leases",
         "planned_changes",
         "repairs",
         "backup_chains",
+        "valuations",
     }
 
 

@@ -54,6 +54,8 @@ COLUMNS = """
 """
 """`before` and `after` of a batch only copy columns. So do the sealed records of tills."""
 STORED_DUMPS = "handovers journal order_money column_choices records records records sales_totals pending"
+PACKED_DUMPS = "sold_lines packing"
+"""Sums that a report reads by the thousand (ADR 050): sold lines in `tally`, and the books of stocks."""
 OTHER_DUMPS = (
     "table_copies table_copies table_copies runs http_sender promotions backup_downloads "
     "sales_folders sales_folders sheets sheets stored stored writing writing"
@@ -96,7 +98,7 @@ def test_every_member_of_a_json_array_keeps_its_place():
 
     [tally] = sales_totals.encode({"key": with_own_names(sales_totals.Sold, revenue=1)})
     further = ["key", "costed_revenue", "cost", "written_off", "saving"]
-    assert json.loads(tally) == [["key"], ["orders"], ["units"], [1], ["label"], further], ADVICE
+    assert json.loads(tally) == [["key"], ["orders"], ["units"], [1], ["label"], further, {"lines": ["lines"]}], ADVICE
     assert Problem._fields == ("code", "message", "details"), ADVICE
 
 
@@ -108,11 +110,11 @@ def test_no_further_column_holds_json():
             text = path.read_text(encoding="utf-8")
             dumps[path.stem] += text.count("dumps(")
             names.update(re.findall(r'(\w+)(?:=| = |": )(?:\{[\w.]+: )?[\w.]+(?:\([^()]*\))?\.encode\(\)', text))
-    assert +dumps == Counter(f"{STORED_DUMPS} {OTHER_DUMPS}".split()), ADVICE
+    assert +dumps == Counter(f"{STORED_DUMPS} {PACKED_DUMPS} {OTHER_DUMPS}".split()), ADVICE
     found = {
         f"{model.__table_name__}.{name}"
         for model in MODELS
         for name in names.intersection(model.columns_except())
-        if "text" in model.column(name).db_type
+        if model.column(name).db_type.rstrip(">").endswith("text")  # not the keys of a map
     }
     assert found == set(COLUMNS.split()), ADVICE

@@ -15,6 +15,7 @@ from cassandra import WriteTimeout, WriteType
 from structlog.testing import capture_logs
 
 from store_manager.dao import intents as intent_rows
+from store_manager.dao import products as product_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.dao.stocks import LedgerCopy
@@ -100,6 +101,7 @@ def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     made = Rows()
     for name in ("find", "find_operations", "commit", "list_unarchived", "copy_to_ledger"):
         monkeypatch.setattr(stock_rows, name, getattr(made, name))
+    monkeypatch.setattr(product_rows, "find", lambda _: None)  # a product that no list of low stock can have
     monkeypatch.setattr(leases, "hold_for_a_term", lambda *_: True)
     monkeypatch.setattr(upgrades, "is_finished", lambda: True)
     monkeypatch.setattr(valuation_rows, "note_change", lambda *_: None)
