@@ -131,7 +131,9 @@ _HEADS = prepare(Stock.objects.only(_HEAD_COLUMNS).per_partition_limit(1))
 _OF_LEDGER = ("product_id", *_MOVED)
 _JUDGED = sorted({*ENTRY_COLUMNS, *_OF_LEDGER})
 _PARTITIONS = prepare(StockEntry.objects.filter(product_id__in=param("ids")).only(_JUDGED), at_start=False)
-_FIRST_SPANS = prepare(LedgerMovement.objects.filter(product_id__in=param("ids"), span=0).only(_OF_LEDGER), at_start=False)
+_FIRST_SPANS = prepare(
+    LedgerMovement.objects.filter(product_id__in=param("ids"), span=0).only(_OF_LEDGER), at_start=False
+)
 
 FIRST_OPERATION, LAST_OPERATION = UUID(int=0), UUID(int=(1 << 128) - 1)
 

@@ -50,7 +50,10 @@ def test_hledger_balances_a_month_with_returns_gift_cards_and_closings(app, monk
                 "revenues:voided_balances": "-3.00 CAD",
                 "total": "0",
             }
-        assert response.headers["Content-Disposition"] == 'attachment; filename="2019-05-01-2019-05-31-provisional.journal"'
+        assert (
+            response.headers["Content-Disposition"]
+            == 'attachment; filename="2019-05-01-2019-05-31-provisional.journal"'
+        )
         assert "account assets:payments:CASH  ; number: 0530\n" in response.text
 
         refused = counter.get(f"/journal/export?layout=xero&{MONTH}", status=400)
