@@ -118,7 +118,7 @@ def write_main_stocks(writer: catalogues.Writer, product_ids: list[UUID], first:
         ]
         head = Stock(product_id=product_id, kind=HEAD, sequence=0, operation_id=NO_OPERATION, reserved=0)
         head.on_hand = sum(row.delta for row in rows)
-        head.value = sum((row.value_delta or 0 for row in rows), Decimal(0))
+        head.value = sum((row.value_delta or Decimal(0) for row in rows), Decimal(0))
         head = head.replace(version=len(rows), drained=len(rows), updated_at=rows[-1].created_at)
         heads.append(head)
         ledger += rows

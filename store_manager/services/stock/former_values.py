@@ -65,11 +65,15 @@ class FormerValues:
         missing = self._missing.minus(sum_lots(part for flow, part in parts.items() if flow in flows.MAY_TURN_UP))
         self._missing = Lot(missing.units, missing.value and max(missing.value, ZERO)) if missing.units > 0 else Lot()
         if units := decision.sold_ahead:
-            is_found = units > 0 or not self._sold_ahead.units
-            added = Lot(units, _share(moved, units).value or ZERO) if is_found else self._sold_ahead.part(units)
-            movement.sold_ahead = units, added.value or ZERO
-            owed = self._sold_ahead.plus(added)
-            self._sold_ahead = owed if owed.units else Lot()
+            movement.sold_ahead = units, self._owe(units, moved)
+
+    def _owe(self, units: int, moved: Lot) -> Decimal:
+        """Add units to those that are sold ahead, or take them off. Return their value."""
+        is_found = units > 0 or not self._sold_ahead.units
+        added = Lot(units, _share(moved, units).value or ZERO) if is_found else self._sold_ahead.part(units)
+        owed = self._sold_ahead.plus(added)
+        self._sold_ahead = owed if owed.units else Lot()
+        return added.value or ZERO
 
     def _move(self, movement: StockMovement, operation: Operation) -> Lot:
         """Give a movement its amounts, and return its units with their value."""
@@ -97,8 +101,11 @@ class FormerValues:
             return (
                 (held.value + at_average, -given, None) if delta < 0 else (max(held.value + given, ZERO), given, None)
             )
-        if delta <= 0:
-            return held.value, ZERO, None
+        return self._value_first(operation, delta) if delta > 0 else (held.value, ZERO, None)
+
+    def _value_first(self, operation: Operation, delta: int) -> tuple[Decimal | None, Decimal, Decimal | None]:
+        """Do the same for units that come into a stock without units or without a value."""
+        held, product, given = self._held, operation.product, operation.value
         if held.units and (given is None or operation.order_id):
             return None, ZERO, None
         if given is None and product and product.estimated_cost is not None:

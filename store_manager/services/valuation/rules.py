@@ -16,6 +16,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from datetime import date, datetime, timedelta
 from enum import StrEnum
+from itertools import chain
 from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
@@ -190,9 +191,8 @@ def _name_costs(facts: Facts, moves: Mapping[date, list[Move]]) -> tuple[int | N
     set_up_until = max((facts.set_up_days.get(location, date.min) for location in first_places), default=date.max)
     in_time = [named for named in facts.revaluations if named.day <= set_up_until]
     in_time += [named for named in facts.product_costs if named.day <= max(first_day, set_up_until)]
-    every = [move for of_day in moves.values() for move in of_day]
-    bought = [move for move in every if move.paid is not None and move.units > 0]
-    bought_on = min((move.day for move in bought), default=date.max)
+    every = list(chain.from_iterable(moves.values()))
+    bought_on, first_paid = _find_first_purchase(every)
     begins_counted = any(move.figure is Figure.INITIAL_STOCK and move.day <= bought_on for move in every)
     # A stock that began with a delivery has no units at the first cost, so a revaluation in set-up must also revalue.
     revalued_from = date.max if begins_counted else bought_on
@@ -203,12 +203,20 @@ def _name_costs(facts: Facts, moves: Mapping[date, list[Move]]) -> tuple[int | N
     }
     if in_time:
         return max(in_time).cost, revaluations
-    known = [(day, 1, cost) for day, cost in revaluations.items()]
-    known += {named.day: (named.day, 2, named.cost) for named in sorted(facts.product_costs)}.values()
-    if first_bought := [move for move in bought if move.day == bought_on]:
-        paid_first = sum(move.paid or 0 for move in first_bought)
-        known.append((bought_on, 0, divide(paid_first * FINE, sum(move.units for move in first_bought))))
-    return min(known)[2] if known else None, revaluations
+    known = {named.day: named.cost for named in sorted(facts.product_costs)} | revaluations
+    if first_paid is not None:
+        known[bought_on] = first_paid
+    return known[min(known)] if known else None, revaluations
+
+
+def _find_first_purchase(moves: list[Move]) -> tuple[date, int | None]:
+    """Return the first day on which units came with a cost, and their average cost."""
+    bought = [move for move in moves if move.paid is not None and move.units > 0]
+    if not bought:
+        return date.max, None
+    day = min(move.day for move in bought)
+    first = [move for move in bought if move.day == day]
+    return day, divide(sum(move.paid or 0 for move in first) * FINE, sum(move.units for move in first))
 
 
 def settle_recounts(moves: list[Move]) -> list[Move]:
