@@ -240,6 +240,8 @@ SUMS = {
 """The rules of each schema of Swagger. A rule takes an object of a response, and yields what does not add up."""
 
 WITHOUT_TOTAL = {
+    "MonthClosingWithFigures.methods": "takings include taxes and deposits, which the revenue does not",
+    "MonthClosingWithFigures.taxes": "no amount of a closing includes taxes",
     "PeriodBooks.taxes": "no amount of the books includes taxes",
     "Promotion.steps": "they are settings",
     "Shop.saved_discounts": "they are settings",

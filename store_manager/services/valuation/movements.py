@@ -73,10 +73,10 @@ class History:
         self._read_page = lru_cache(PAGES_KEPT)(self._read)
 
     def get(self, version: int) -> Movement:
-        """Return the movement of a version. Raises `DatabaseUnavailable` if it is missing."""
+        """Return the movement of a version. Raises `DatabaseUnavailable` if it is missing or damaged."""
         movement = self._known.get(version) or self._read_page((version - self._after - 1) // PAGE_SIZE).get(version)
         movement = movement or stock_rows.find_movement(self.stock.stock_id, version)  # it was just being archived
-        if movement is None:
+        if movement is None or movement.delta is None:
             raise DatabaseUnavailable(
                 f"Version {version} of the stock {self.stock.stock_id} can't be read. If this stays so, run "
                 "`store-manager audit`."

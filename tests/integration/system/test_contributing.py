@@ -186,7 +186,9 @@ def test_the_files_that_the_pages_of_version_1_4_show_still_work(tmp_path, setti
         subprocess.check_output(["git", "show", f"{VERSION_1_4}:docs/{name}.md"], cwd=ROOT, encoding="utf-8")
         for name in ("tutorials/first-hour", "contributing")
     )
-    copy_with_all_changes(tmp_path, tutorial, page)
+    controller = copy_with_all_changes(tmp_path, tutorial, page) / "store_manager/controllers/catalogue/products.py"
+    imports = "from store_manager.http.operations import ("  # the changelog has this step
+    controller.write_text(controller.read_text("utf-8").replace(imports, f"{imports}Contract, operation,"), "utf-8")
     run_tests_of_the_page(tmp_path, settings, database, cassandra)
 
 

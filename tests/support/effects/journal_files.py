@@ -6,7 +6,6 @@ from store_manager import clocks
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.reports import day
 from tests.support.effects.tills import open_till, refunded_sale
-from tests.support.plugins.times import at
 from tests.support.shop.locations import chain_of_shops
 
 LATE_AFTER = "2020-01-01T00:00Z"
@@ -43,11 +42,12 @@ def period(shop):
 
 
 def sell_long_ago(shop):
-    """Sell in a month that has ended, and return that month with the one before it."""
-    sold_at = clocks.now().replace(day=1, hour=12) - timedelta(days=3)
-    with at(sold_at):
-        items = [{"product_id": shop.product(9, cost=2), "quantity": 2}]
-        shop.send("POST", "/sales", {"items": items, "payments": [{"method": "CARD"}]})
+    """Send an offline sale of last month, and return that month with the one before it."""
+    sold_at = clocks.now().replace(day=1, hour=12) - timedelta(days=1)
+    items = [{"product_id": shop.product(9, cost=2), "quantity": 2}]
+    shop.send(
+        "POST", "/sales", {"items": items, "payments": [{"method": "CARD"}], "sold_at": f"{sold_at.isoformat()}Z"}
+    )
     return f"{sold_at:%Y-%m}", f"{sold_at - timedelta(days=31):%Y-%m}"
 
 
