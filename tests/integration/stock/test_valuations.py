@@ -94,10 +94,10 @@ def test_initial_stock_follows_the_products_cost_on_its_first_day(app, travel):
 
 
 def test_a_count_is_read_again_when_the_last_day_of_the_set_up_changes(shop):
-    shop.count(7)
-    for days, figure in ((0, "initial_stock"), (-2, "losses")):
+    shop.count(13)
+    for days, figure in ((0, "initial_stock"), (-2, "surpluses")):
         shop.call("PATCH", "/locations/main", set_up_until=f"{clocks.now() + timedelta(days=days):%F}")
-        assert shop.read_figures() == {"purchases": 40, figure: -12, "closing": 28}
+        assert shop.read_figures() == {"purchases": 40, figure: 12, "closing": 52}
 
 
 def test_a_transfer_that_is_lost_and_turns_up_changes_the_books_without_a_movement_of_its_source(shop, travel):
