@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Provides a container engine and the images. An image that can't be pulled is built from packages.
 
-readonly base_tar=.lab/ci/bookworm.tar
+readonly base_tar=.lab/ci/debian-with-python.tar
 engine_pid='' wheels_made=''
 made_images=()
 
@@ -35,7 +35,7 @@ stop_engine() {
 }
 
 make_images() {
-    export CASSANDRA_IMAGE=${CASSANDRA_IMAGE:-cassandra:4.1.12} BASE_IMAGE=${BASE_IMAGE:-python:3.11-slim}
+    export CASSANDRA_IMAGE=${CASSANDRA_IMAGE:-cassandra:4.1.12} BASE_IMAGE=${BASE_IMAGE:-python:3.14-slim}
     export STORE_IMAGE=store-manager-ci PROXY_IMAGE=${PROXY_IMAGE:-caddy:2} DOCKER_BUILDKIT=0
     has_image "$BASE_IMAGE" || make_base_image
     has_image "$CASSANDRA_IMAGE" || make_cassandra_image
@@ -57,7 +57,8 @@ has_image() {
 
 gather_base() { # Debian with Python, for where the official image can't be pulled
     [ ! -f "$base_tar" ] || return 0
-    debootstrap --variant=minbase --include=python3,python3-venv bookworm "$work/root" || return
+    debootstrap --variant=minbase bookworm "$work/root" || return
+    .venv/bin/python -m tests.support.hosting.guest_python "$work/root" || return
     rm -rf "$work/root"/var/cache/apt/archives/*.deb "$work/root"/var/lib/apt/lists/*
     mkdir -p "$(dirname "$base_tar")"
     tar --create --directory "$work/root" --file "$work/bookworm.tar" . || return

@@ -1,24 +1,35 @@
 # shellcheck shell=bash
 # Installs the programs and packages that the jobs need.
 
+readonly node_version=26
+
 install_all() {
     say 'Installing'
-    install_for_python
+    install_languages
     begin_aside make --no-print-directory venv
     install_other_programs
     end_aside
 }
 
-install_for_python() {
-    local missing=()
-    command -v make >/dev/null || missing+=(make)
-    python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3 python3-venv)
-    install_packages "${missing[@]}"
+install_languages() {
+    local python
+    python=$(<.python-version)
+    command -v make >/dev/null || install_packages make
+    "python$python" -c 'import ensurepip' 2>/dev/null || install_from_conda_forge python "python-gil=$python"
+    [[ $(node --version 2>/dev/null) = v$node_version.* ]] || install_from_conda_forge node "nodejs=$node_version"
+}
+
+install_from_conda_forge() { # FOLDER PACKAGE: for what is newer than Debian's. It stays, because .venv links to its Python
+    local prefix=$PWD/.lab/ci/$1
+    if [ ! -d "$prefix" ]; then
+        command -v micromamba >/dev/null || fail "this machine lacks $2: install it, or micromamba"
+        micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$2"
+    fi
+    PATH=$prefix/bin:$PATH
 }
 
 install_other_programs() {
     local missing=()
-    command -v npm >/dev/null || missing+=(nodejs npm)
     command -v pgrep >/dev/null || missing+=(procps)
     command -v curl >/dev/null || missing+=(curl)
     command -v openssl >/dev/null || missing+=(openssl)

@@ -11,7 +11,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from random import Random
-from typing import TYPE_CHECKING, Self, TypeVar
+from typing import TYPE_CHECKING, Self
 
 from benchmarks.server_processes import ChaosError
 
@@ -34,8 +34,6 @@ CALM_S = 4.0
 UP_TIMEOUT_S = 180.0
 STATUS_POLL_S = 1.0
 """Not more often, because each status connects to all nodes."""
-
-Target = TypeVar("Target")
 
 
 def wait_until_up(cluster: Cluster) -> None:
@@ -125,7 +123,7 @@ class Faults:
                 wait_until_up(self.cluster)
             self.log(f"node {number} is back")
 
-    def _choose_faults(self, random: Random, targets: Sequence[Target]) -> Iterator[tuple[Target, str]]:
+    def _choose_faults[Target](self, random: Random, targets: Sequence[Target]) -> Iterator[tuple[Target, str]]:
         """Yield a target with `kill` or `freeze`, each after a pause; of two faults in a row, one is a kill."""
         while True:
             for fault in random.sample(["kill", "freeze"], 2):

@@ -197,7 +197,7 @@ def measure_reports(sides: list[Side], works: tuple[Work, ...], rounds: int) -> 
                 values = {"first": last.replace(day=1), "last": last, "counted": side.counted_filter, **days}
                 try:
                     figures = side.measure([path.format(**values) for path in work.paths])
-                except (TimeoutError, NoAnswerError):
+                except TimeoutError, NoAnswerError:
                     side.figures.pop(work.name, None)
                     left.remove(side)
                     continue

@@ -1,9 +1,9 @@
 # The service's image. Nothing of the lab is in it: `.dockerignore` keeps that out.
 # Build from the clone's root: docker build --file compose/Dockerfile --tag store-manager .
-ARG BASE_IMAGE=python:3.11-slim
+ARG BASE_IMAGE=python:3.14-slim
 
 FROM ${BASE_IMAGE} AS build
-RUN python3 -m venv /opt/store-manager
+RUN python3.14 -m venv /opt/store-manager
 ENV PATH=/opt/store-manager/bin:$PATH PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1
 WORKDIR /source
 # Where a build reaches no registry, the wheels of requirements.lock lie in compose/wheels, and PIP_NO_INDEX is 1.
@@ -13,7 +13,7 @@ RUN pip install --require-hashes --only-binary :all: --find-links wheels --requi
 COPY pyproject.toml setup.py README.md LICENSE ./
 COPY migrations migrations
 COPY store_manager store_manager
-# The build fetches the pages' libraries, unless the clone has them already (`python3 -m store_manager.vendor`).
+# The build fetches the pages' libraries, unless the clone has them already (`python3.14 -m store_manager.vendor`).
 ARG NPM_CONFIG_REGISTRY=
 # What installs packages has no place in a running service.
 RUN pip install --no-deps --no-build-isolation . && pip uninstall --yes pip setuptools

@@ -77,5 +77,5 @@ services:
       context: ..
       dockerfile: compose/Dockerfile
       args:
-        BASE_IMAGE: ${BASE_IMAGE:-python:3.11-slim}
+        BASE_IMAGE: ${BASE_IMAGE:-python:3.14-slim}
         PIP_NO_INDEX: ${PIP_NO_INDEX:-}

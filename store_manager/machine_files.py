@@ -18,7 +18,7 @@ from datetime import datetime
 from enum import Enum, auto
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, Self, TextIO, TypeVar
+from typing import TYPE_CHECKING, Any, Self, TextIO
 
 from store_manager.utils import durable_files
 from store_manager.utils.clock_records import ClockRecord
@@ -26,7 +26,6 @@ from store_manager.utils.clock_records import ClockRecord
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-ValueT = TypeVar("ValueT")
 
 HOME_VARIABLE = "LAB_HOME"
 DEFAULT_HOME = Path(".lab")
@@ -54,7 +53,7 @@ class Reset(Enum):
 
 
 @dataclass(frozen=True)
-class Format(Generic[ValueT]):
+class Format[ValueT]:
     """How a value stands in a file. `read` raises OSError, and ValueError if the content is damaged."""
 
     read: Callable[[Path], ValueT]
@@ -208,7 +207,7 @@ class Lock(Entry):
 
 
 @dataclass(frozen=True)
-class File(Entry, Generic[ValueT]):
+class File[ValueT](Entry):
     """A file with a value. If it `is_durable`, a power cut leaves the old or the new value, and else perhaps none."""
 
     format: Format[ValueT]
@@ -227,7 +226,7 @@ class File(Entry, Generic[ValueT]):
         """Return the value, or None if the file is missing, unreadable or damaged."""
         try:
             return self.read()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
 
     def has_content(self, value: ValueT) -> bool:
@@ -250,7 +249,7 @@ class File(Entry, Generic[ValueT]):
 
 
 @dataclass(frozen=True)
-class PrivateFile(File[ValueT]):
+class PrivateFile[ValueT](File[ValueT]):
     """A file that only its owner reads. It is always durable, because only that way of writing sets the mode first."""
 
     def __post_init__(self) -> None:
@@ -265,7 +264,7 @@ class PrivateFile(File[ValueT]):
         self._write_to(target, value, mode=0o600)
 
 
-class Note(File[ValueT]):
+class Note[ValueT](File[ValueT]):
     """A small file that all processes of the machine share. The store goes on if a failing disk does not take it."""
 
     def write(self, value: ValueT) -> None:

@@ -1,9 +1,12 @@
 """Amounts of money: their decimal places, and the store's one rounding rule, half up."""
 
-from collections.abc import Sequence
 from decimal import Decimal
 from fractions import Fraction
 from itertools import accumulate, pairwise
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
 
 ZERO = Decimal(0)
 

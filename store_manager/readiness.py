@@ -29,7 +29,7 @@ def is_ready(settings: Settings, timeout_s: float | None = None) -> bool:
     """Tell whether `/readyz` responds with success in time."""
     try:
         fetch(settings, timeout_s)
-    except (OSError, HTTPException):
+    except OSError, HTTPException:
         return False
     return True
 

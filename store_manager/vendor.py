@@ -68,14 +68,14 @@ PACKAGES = (
     ),
     Package(
         "barcode-detector",
-        "3.2.5",
-        "sha512-TuJdsjU5U+b8+O5G1/ZgR8VeLHd1T/5GpjPDJLoafNZYuf438vVP6jriuvR1S9PWVbR2ZoOKleKEzG5ltdaM5g==",
+        "3.2.6",
+        "sha512-9/lH3DS7WqoNWZS7QTHMr5k2bzOPL2obDfP8aB1nBtrBTJ8O60iRkt1HUdJq3EuGR2HRf7W0wqwma3qPj4eDPQ==",
         {
             "barcode-detector.js": File(
-                "dist/es/ponyfill.js", "2d242ac5dda2be67b2253b284815caeee5fafb73c6d413fd3c28c596019d2af7"
+                "dist/es/ponyfill.js", "0b14c491ece7765f3f7d755c3de61d790a91f2be7d663149494e2c9a736930da"
             ),
             "zxing-exported.js": File(
-                "dist/es/zxing-exported.js", "2e23fda13d3407d5c629d48e96a40f00888f90cc024ef6ed142b34249503de28"
+                "dist/es/zxing-exported.js", "3e4f057c294b9e08675a31ff04ad039c45bf3b6b3b71939bdd5f960642aaf857"
             ),
             "LICENSE.barcode-detector": File(
                 "LICENSE", "fb506e4ade12d7a9efa67c9d76a9a28c8e15d347ca49a69e48e29b40b34ad2ab"
@@ -84,27 +84,27 @@ PACKAGES = (
     ),
     Package(
         "zxing-wasm",  # in the version that barcode-detector depends on
-        "3.1.8",
-        "sha512-FpxLK7/lfZrlnmqoRUZd+4qpVlYabsuPx6tRxzN7V/E9IwijQ1dOJSlJGHoA2Yc62hkdvzDD8+qjRPGUx+5j+g==",
+        "3.1.9",
+        "sha512-JcAPYEebzxAg739eg3d3x9CQEFFDL/kjeFExjAT976w2ULqdOz5spxSZhi+QC/Ge8vF6Q8jGHhNsjGtoNSeu/Q==",
         {
             "zxing_reader.wasm": File(
-                "dist/reader/zxing_reader.wasm", "8451d7fe72f3d8e9ced56c7b6805e8bab88a0c218bfcd25c47c0a999e8188f3d"
+                "dist/reader/zxing_reader.wasm", "98354cd653ca45dd875673c34ab4b0e995672f3eda758d6ab79a1ed8b77811f1"
             ),
             "LICENSE.zxing-wasm": File("LICENSE", "fb506e4ade12d7a9efa67c9d76a9a28c8e15d347ca49a69e48e29b40b34ad2ab"),
         },
     ),
     Package(
         "@fontsource-variable/inter",
-        "6.0.1",
-        "sha512-VFakf7imBMTVCdtuReS2pq/Bg7oD+aN6iEl50LgA9Xtw8+IiI94JDRfTNhzbtSrOB5a30GddSB0xLOxqvaa8Hw==",
+        "6.0.3",
+        "sha512-QzlUocp2GxMmIfps17LnUZytDXffgL7UM+1t2h36j0am6bKF1WMsyaBspS5/J3vTF6me+IIyvO0xzKwE82dkDw==",
         {
             "inter.woff2": File(
                 "files/inter-latin-wght-normal.woff2",
-                "547e20084dd8c790810ed9d511253308763e1843eaf701fcb2119e6f317074fc",
+                "04a94066b3f3282baf91bb2c94e745800515861b7e88241428ff3f70f619e192",
             ),
             "inter-extended.woff2": File(
                 "files/inter-latin-ext-wght-normal.woff2",
-                "94a98d06adb9dec204fdd3e93b5f4358959297d6757c6643a48b780ee71ffe4b",
+                "35b75a84a2e9c82874ad9829b1248b70c939fe440f1a57658ba3c0843ceb9d29",
             ),
             "LICENSE.inter": File("LICENSE", "5b9321a4298cfeb6b34354164a1c3afc3db114569984c502b9b35d988fd58c57"),
         },

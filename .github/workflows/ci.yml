@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        jobs: [style tests store wheel newest-python, growth images chaos short-forms]
+        jobs: [style tests store wheel, growth images chaos short-forms]
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     container:
@@ -27,12 +27,17 @@ jobs:
       options: --privileged --init --volume /tmp
     steps:
       - name: Install Git
-        run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+        run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # some checks compare with released commits
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2 # Debian has neither this Python nor this Node.js
+        with:
+          environment-name: ci
+          create-args: --channel=conda-forge python-gil=3.14 nodejs=26
       - name: Run the checks
+        shell: bash -el {0}
         env:
           CI_QUARTER: ${{ github.ref_type == 'tag' && 'all' || '' }}
           CI_SINCE: ${{ github.event.pull_request.base.sha || (!github.event.created && !github.event.forced && github.event.before) || '' }}
@@ -44,10 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { system: ubuntu-24.04, python: "3.14" }
-          - { system: ubuntu-24.04-arm, python: "3.13" }
-          - { system: macos-15, python: "3.14" }
+        system: [ubuntu-24.04, ubuntu-24.04-arm, macos-15]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:
@@ -56,7 +58,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v5
         with:
-          python-version: ${{ matrix.python }}
+          python-version-file: .python-version
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: package.json
       - name: Start the store and sell
         run: |
           # shellcheck disable=SC1091

@@ -51,7 +51,7 @@ def write_if_free(session: Session, number: int, name: str) -> bool:
     while True:
         try:
             answer = session.execute(insert, [number, name]).one()
-        except (WriteTimeout, OperationTimedOut):
+        except WriteTimeout, OperationTimedOut:
             time.sleep(MAX_PAUSE_S)
         else:
             return answer.applied or answer.drawn_by == name

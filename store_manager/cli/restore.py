@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -12,7 +12,6 @@ from store_manager.maintenance.backups import restore_dialog
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-Command = TypeVar("Command", bound="Callable[..., Any]")
 
 _OPTIONS = (
     click.option(
@@ -35,7 +34,7 @@ _OPTIONS = (
 )
 
 
-def restore_options(command: Command) -> Command:
+def restore_options[Command: "Callable[..., Any]"](command: Command) -> Command:
     """Give a command the options of a restore."""
     for option in reversed(_OPTIONS):
         command = option(command)

@@ -5,7 +5,7 @@ Source code keeps what it remembers in a `StoreCache`, so that the tests can emp
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
 from cassandra.cqlengine import CQLEngineException
@@ -14,12 +14,11 @@ from cassandra.cqlengine.connection import get_session
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-T = TypeVar("T")
 
 _caches: WeakSet[StoreCache[Any]] = WeakSet()
 
 
-class StoreCache(Generic[T]):
+class StoreCache[T]:
     """Holds one value for each keyspace. `make_empty` returns the value of a store that was not seen yet."""
 
     def __init__(self, make_empty: Callable[[], T]) -> None:

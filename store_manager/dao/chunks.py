@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from itertools import islice
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator
 
-KeyT = TypeVar("KeyT", bound="Hashable")
 
-
-def split(keys: Iterable[KeyT], size: int) -> Iterator[list[KeyT]]:
+def split[KeyT: "Hashable"](keys: Iterable[KeyT], size: int) -> Iterator[list[KeyT]]:
     """Yield the distinct keys in lists of at most `size`, in their order."""
     distinct = iter(dict.fromkeys(keys))
     while part := list(islice(distinct, size)):

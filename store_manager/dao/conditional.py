@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import random
 import time
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from cassandra import ConsistencyLevel
 
@@ -26,7 +26,6 @@ if TYPE_CHECKING:
 
     from store_manager.errors import StoreError
 
-T = TypeVar("T")
 
 SERIAL = ConsistencyLevel.LOCAL_SERIAL
 """The level of reads that must see every conditional write; the session replaces it by the configured serial level."""
@@ -56,7 +55,9 @@ def attempts(*, pause: bool = True) -> Iterator[float]:
         longest_s = min(2 * longest_s, MAX_PAUSE_S)
 
 
-def retry_until_response(send: Callable[[], T], transient: tuple[type[StoreError], ...] = (DatabaseUnavailable,)) -> T:
+def retry_until_response[T](
+    send: Callable[[], T], transient: tuple[type[StoreError], ...] = (DatabaseUnavailable,)
+) -> T:
     """Send an idempotent statement until it gets a response, for half a minute or until the deadline.
 
     `transient` are the errors after which another attempt may succeed.

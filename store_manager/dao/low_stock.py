@@ -58,7 +58,7 @@ def add(rows: list[IndexRow]) -> None:
     """
     try:
         index_rows.add(rows)
-    except (DatabaseUnavailable, OutcomeUnknown):
+    except DatabaseUnavailable, OutcomeUnknown:
         for row in rows:
             TABLE.add.run(**row.primary_key, key=row.key, timestamp=UNSET_VALUE, level=ConsistencyLevel.LOCAL_ONE)
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import groupby, pairwise
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from cassandra.cqlengine.connection import get_session
@@ -43,8 +43,6 @@ if TYPE_CHECKING:
 
     from store_manager.models.base import StoreModel
 
-T = TypeVar("T")
-RowT = TypeVar("RowT", bound="StoreModel")
 
 ROWS_PER_PAGE = 2_000
 KEYS_PER_PAGE = 200
@@ -139,7 +137,7 @@ FIRST_OPERATION, LAST_OPERATION = UUID(int=0), UUID(int=(1 << 128) - 1)
 
 
 @dataclass(frozen=True)
-class ScanPage(Generic[T]):
+class ScanPage[T]:
     """A page of a scan; `reached` is the share of the table that is scanned after it, from 0 to 1.
 
     `left_out` counts the rows that are known to be right, and so are not among the `items`.
@@ -181,7 +179,7 @@ def limit_page(table: str, size: int) -> int:
     return min(size, MAX_PAGE_BY_TABLE.get(table, size))
 
 
-def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
+def _read_pages[T](query: Query[T], size: int, **values: Any) -> Iterator[tuple[list[T], Rows]]:
     """Yield the rows of a query page by page."""
     for page in _turn_pages(partial(query.rows, fetch_size=size, **values)):
         yield [query.make(row) for row in page.current_rows], page
@@ -195,7 +193,7 @@ def _turn_pages(read_first: Callable[[], Rows]) -> Iterator[Rows]:
         page = conditional.retry_until_response(page.read_next)
 
 
-def scan_table(
+def scan_table[RowT: "StoreModel"](
     model: type[RowT], columns: Iterable[str] = (), *, select: str = "SELECT", size: int = ROWS_PER_PAGE
 ) -> Iterator[ScanPage[RowT]]:
     """Yield these columns of all rows of a table, in the order of their tokens.
@@ -211,7 +209,7 @@ def scan_table(
             yield ScanPage(items, page.current_rows[-1]["ring_token"] / RING_SIZE + 0.5)
 
 
-def scan_keys(model: type[RowT], *, size: int = KEYS_PER_PAGE) -> Iterator[ScanPage[RowT]]:
+def scan_keys[RowT: "StoreModel"](model: type[RowT], *, size: int = KEYS_PER_PAGE) -> Iterator[ScanPage[RowT]]:
     """Yield the partition keys of a table.
 
     Consistency: the read level. Idempotent. Partitions: all of the table.

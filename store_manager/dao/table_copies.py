@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import groupby
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import orjson
 from cassandra import ConsistencyLevel
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from store_manager.database.statements import Rows
     from store_manager.models import StoreModel
 
-RowT = TypeVar("RowT", bound="StoreModel")
 
 ROWS_PER_PAGE, LARGE_ROWS_PER_PAGE = 500, 20
 UNPAGED = 0
@@ -46,7 +45,7 @@ class RowCopy(NamedTuple):
     written_us: int
     expires_s: int | None
 
-    def read_as(self, model: type[RowT]) -> RowT:
+    def read_as[RowT: StoreModel](self, model: type[RowT]) -> RowT:
         """Return the row as an instance of its Model, as a query would."""
         return model.from_row(dict.fromkeys(model.columns_except()) | self.values)
 

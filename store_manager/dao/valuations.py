@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cassandra.metadata import Murmur3Token
 
@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from datetime import date
     from uuid import UUID
 
-RowT = TypeVar("RowT")
 
 MAX_KEYS = 100
 READS_AT_ONCE = 8
@@ -53,7 +52,7 @@ def find_many(product_ids: Iterable[UUID], column: str | None = None) -> dict[UU
     return {row.product_id: row for row in _read_together(reads)}
 
 
-def _read_together(reads: Sequence[Callable[[], list[RowT]]]) -> list[RowT]:
+def _read_together[RowT](reads: Sequence[Callable[[], list[RowT]]]) -> list[RowT]:
     found = (parallel.run(*some, pool="valuation rows") for some in chunks.split(reads, READS_AT_ONCE))
     return [row for together in found for rows in together for row in rows]
 

@@ -7,7 +7,7 @@ its outcome is known, and a late copy is never applied (`store_manager.dao.condi
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from cassandra.query import UNSET_VALUE
@@ -22,14 +22,12 @@ if TYPE_CHECKING:
 
     from store_manager.database.queries import BatchPart, Query
 
-RowT = TypeVar("RowT", bound=VersionedModel)
-KeyT = TypeVar("KeyT", UUID, str)
 
 MAX_KEYS = 100
 """How many partitions one statement reads."""
 
 
-class VersionedRows(Generic[RowT]):
+class VersionedRows[RowT: VersionedModel]:
     """Reads and writes a Model that has one partition key column, `version` and `change_id`.
 
     `change` writes the columns that callers may change and those in `also_changes`. `find_many` omits `unlisted`. If a
@@ -62,7 +60,7 @@ class VersionedRows(Generic[RowT]):
         """
         return self.find_query.one(level=conditional.SERIAL if serial else None, **{self._key: key})
 
-    def find_many(self, keys: Iterable[KeyT]) -> dict[KeyT, RowT]:
+    def find_many[KeyT: (UUID, str)](self, keys: Iterable[KeyT]) -> dict[KeyT, RowT]:
         """Return the rows that exist, in any state, by key.
 
         Consistency: the read level. Idempotent. Partitions: each (key), `MAX_KEYS` a statement.

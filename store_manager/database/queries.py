@@ -9,7 +9,7 @@ cqlengine checks the columns and writes the CQL on import. A call only binds its
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, cast, overload
 
 from cassandra.cqlengine import columns
 from cassandra.cqlengine import statements as cql
@@ -29,13 +29,12 @@ if TYPE_CHECKING:
 
 __all__ = ["NULL", "BatchPart", "Query", "param", "params", "prepare", "run_batch"]
 
-RowT = TypeVar("RowT")
 
 _MARKER = re.compile(r"%\((\w+)\)s")
 _QUOTED = re.compile(r'"(\w+)"')
 
 
-class Query(Statement, Generic[RowT]):
+class Query[RowT](Statement):
     """A compiled query. Its methods take the placeholders as keywords, and raise as the session does.
 
     `level` is a consistency level in place of the request's. A write also takes a row, whose columns fill the
@@ -131,10 +130,10 @@ def _has_rules(column: columns.Column) -> bool:
 
 
 @overload
-def prepare(query: StoreQuerySet[RowT], *, at_start: bool = True) -> Query[RowT]: ...
+def prepare[RowT](query: StoreQuerySet[RowT], *, at_start: bool = True) -> Query[RowT]: ...
 @overload
-def prepare(query: Write[RowT], *, at_start: bool = True) -> Query[RowT]: ...
-def prepare(query: StoreQuerySet[RowT] | Write[RowT], *, at_start: bool = True) -> Query[RowT]:
+def prepare[RowT](query: Write[RowT], *, at_start: bool = True) -> Query[RowT]: ...
+def prepare[RowT](query: StoreQuerySet[RowT] | Write[RowT], *, at_start: bool = True) -> Query[RowT]:
     """Compile a query. Cassandra prepares it when the server starts or, without `at_start`, when it is first sent."""
     source = query.source if isinstance(query, Write) else query
     source.require_no_send_options()

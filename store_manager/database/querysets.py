@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import copy
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Self, cast
 
 from cassandra.cqlengine import columns
 from cassandra.cqlengine import statements as cql
@@ -19,8 +19,6 @@ from cassandra.cqlengine.query import ModelQuerySet, QueryException
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-
-RowT = TypeVar("RowT")
 
 
 class Param(BaseQueryFunction):
@@ -87,14 +85,14 @@ def _insert(text: str, clause: str, *later_clauses: str) -> str:
 
 
 @dataclass(frozen=True)
-class Write(Generic[RowT]):
+class Write[RowT]:
     """An INSERT, UPDATE or DELETE with placeholders, for `prepare`."""
 
     source: StoreQuerySet[RowT]
     statement: cql.BaseCQLStatement
 
 
-class StoreQuerySet(ModelQuerySet, Generic[RowT]):
+class StoreQuerySet[RowT](ModelQuerySet):
     """cqlengine's queryset, with placeholders, `group_by` and `per_partition_limit`, and without a default limit."""
 
     def __init__(self, model: type[RowT]) -> None:

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING
 from store_manager.hosting.errors import DeploymentInvalid
 
 if TYPE_CHECKING:
-    from store_manager.machine_files import PrivateFile, ValueT
+    from store_manager.machine_files import PrivateFile
 
 
-def write(file: PrivateFile[ValueT], value: ValueT) -> None:
+def write[ValueT](file: PrivateFile[ValueT], value: ValueT) -> None:
     """Replace a file that only its owner reads. A crash leaves the old or the new one. Raises DeploymentInvalid."""
     try:
         file.write(value)

@@ -228,7 +228,7 @@ def find_device() -> Device | None:
     """Return the enrolled browser that calls, or None if it is none that can be checked."""
     try:
         return require_device()
-    except (DeviceNotEnrolled, DatabaseUnavailable):
+    except DeviceNotEnrolled, DatabaseUnavailable:
         return None
 
 

@@ -276,7 +276,7 @@ class TupleField(_CompositeField):
 
     def format(self, value: Any) -> list[Any]:
         """Return the items. cqlengine allows a shorter tuple, whose other items are null."""
-        return list(map(_write, self.parts, [*value, *[None] * len(self.parts)]))
+        return list(map(_write, self.parts, [*value, *[None] * len(self.parts)], strict=False))
 
     def convert(self, given: Any) -> tuple[Any, ...]:
         """Return the tuple."""

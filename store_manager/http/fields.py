@@ -426,7 +426,7 @@ class TimeField(ColumnField):
             if self._FORM.fullmatch(text):
                 moment = datetime.fromisoformat(text).astimezone(UTC).replace(tzinfo=None)
                 return moment.replace(microsecond=moment.microsecond // 1000 * 1000)
-        except (ValueError, OverflowError):  # a time that no day has, or beyond the calendar
+        except ValueError, OverflowError:  # a time that no day has, or beyond the calendar
             pass
         raise ValueError(f"must be a time with its offset, such as {self.__schema_example__} or 2026-11-22T07:00-05:00")
 

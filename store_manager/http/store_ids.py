@@ -24,7 +24,7 @@ def check(context: StoreContext, wanted: str) -> None:
     """Name this store in the response. Raises `WrongStore` unless it is the wanted one, and if that can't be known."""
     try:
         context.connector.require()
-    except (DatabaseUnavailable, SchemaBehind):
+    except DatabaseUnavailable, SchemaBehind:
         if wanted == ANY:
             return
         raise

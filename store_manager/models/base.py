@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from copy import deepcopy
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ClassVar, cast
 
 from cassandra.cqlengine import CQLEngineException, columns
 from cassandra.cqlengine.connection import NOT_SET
@@ -35,9 +35,6 @@ QUICK_READ_OPTIONS = TABLE_OPTIONS | {"speculative_retry": "5ms"}
 """For the tables that tills read all the time. Nodes take 18 s to notice a dead replica, and ask it until then."""
 
 
-RowT = TypeVar("RowT")
-
-
 class WriteRefused(CQLEngineException):
     """A direct write to a table that only its service may write."""
 
@@ -51,7 +48,7 @@ class _ModelType(ModelMetaClass):
 
 
 class _Objects(QuerySetDescriptor):
-    def __get__(self, row: object, model: type[RowT]) -> StoreQuerySet[RowT]:
+    def __get__[RowT](self, row: object, model: type[RowT]) -> StoreQuerySet[RowT]:
         return cast("StoreQuerySet[RowT]", super().__get__(row, model))
 
 

@@ -321,7 +321,8 @@ class Consignment:
         is_lost = False
         for step in self.steps:
             action = UNDONE if (step.row.step_key or "").endswith((UNDONE, WITHDRAWN)) else step.row.action
-            for name in filter(None, (action, is_lost and _TURNED_UP, step.row.expects_more and _REPLACED)):
+            names = (action, _TURNED_UP if is_lost else None, _REPLACED if step.row.expects_more else None)
+            for name in filter(None, names):
                 for item in step.items:
                     items.setdefault((item.product_id, name), []).append(self.amend(item))
             is_lost |= action == StepAction.CLOSING

@@ -22,7 +22,7 @@ def converter_of(column: columns.Column) -> Convert | None:
             column.user_type.__hash__ = _hash_fields  # without it, a set or the key of a map can't hold the type
         return partial(_convert_fields, column.user_type, inner)
     if isinstance(column, columns.Tuple) and any(inner):
-        return lambda items: items and tuple(map(_apply, inner, items))
+        return lambda items: items and tuple(map(_apply, inner, items, strict=False))
     if isinstance(column, columns.Date):
         return lambda day: None if day is None else day.date()
     return (lambda count: count or 0) if isinstance(column, columns.Counter) else None
@@ -31,7 +31,7 @@ def converter_of(column: columns.Column) -> Convert | None:
 def _converter_of_collection(column: columns.Column, inner: list[Convert | None]) -> Convert:
     if isinstance(column, columns.Map):
         if any(inner):
-            return lambda items: dict(map(_apply, inner, pair) for pair in _list_pairs(items))  # type: ignore[misc]
+            return lambda items: dict(map(_apply, inner, pair, strict=False) for pair in _list_pairs(items))  # type: ignore[misc]
         return lambda items: dict(_list_pairs(items))
     collect, convert = set if isinstance(column, columns.Set) else list, inner[0]
     return lambda items: collect(map(convert, items or ()) if convert else items or ())

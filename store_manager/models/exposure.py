@@ -12,14 +12,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from cassandra.cqlengine import columns
 
 if TYPE_CHECKING:
     from store_manager.models.base import StoreModel
-
-ColumnT = TypeVar("ColumnT", bound=columns.Column)
 
 
 @dataclass(frozen=True)
@@ -78,12 +76,12 @@ def _list_marks(model: type[StoreModel]) -> list[tuple[str, ApiExposure]]:
     return [(name, exposure_of(model.column(name))) for name in model.columns_except()]
 
 
-def _marked(column: ColumnT, mark: ApiExposure) -> ColumnT:
+def _marked[ColumnT: columns.Column](column: ColumnT, mark: ApiExposure) -> ColumnT:
     column.api_mark = mark
     return column
 
 
-def writable(
+def writable[ColumnT: columns.Column](
     column: ColumnT,
     description: str,
     *,
@@ -105,7 +103,7 @@ def writable(
     return _marked(column, mark)
 
 
-def on_create(
+def on_create[ColumnT: columns.Column](
     column: ColumnT, description: str, *, example: Any = None, is_detail: bool = False, **limits: Any
 ) -> ColumnT:
     """Let callers set this column only when they create the resource."""
@@ -119,7 +117,7 @@ def on_create(
     return _marked(column, mark)
 
 
-def shown(
+def shown[ColumnT: columns.Column](
     column: ColumnT,
     description: str,
     *,
@@ -137,11 +135,11 @@ def shown(
     return _marked(column, mark)
 
 
-def staff_name(column: ColumnT, description: str) -> ColumnT:
+def staff_name[ColumnT: columns.Column](column: ColumnT, description: str) -> ColumnT:
     """Show this column, the name of who did something, to callers whose role may see people."""
     return _marked(column, ApiExposure(names_staff=True, description=description, example="Marie"))
 
 
-def hidden(column: ColumnT) -> ColumnT:
+def hidden[ColumnT: columns.Column](column: ColumnT) -> ColumnT:
     """Keep this column out of every response."""
     return _marked(column, ApiExposure(hidden=True))

@@ -21,7 +21,7 @@ The key column `product_id` holds a `StockId`, which is the product's id only at
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import TYPE_CHECKING, NamedTuple, NewType, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple, NewType
 from uuid import UUID, uuid5
 
 from cassandra.cqlengine import columns
@@ -372,5 +372,5 @@ class LedgerMovement(MovementColumns):
     operation_id = hidden(columns.UUID())
 
 
-Movement: TypeAlias = StockMovement | LedgerMovement
+type Movement = StockMovement | LedgerMovement
 """A movement, wherever it is stored."""

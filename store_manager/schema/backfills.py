@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
 from store_manager.dao import conditional
@@ -46,7 +46,7 @@ SMALL_TABLE_ROWS = 10 * PAGE_ROWS
 WRITERS = 4
 REPORT_EVERY_S = 1.0
 
-Row: TypeAlias = dict[str, Any]
+type Row = dict[str, Any]
 
 
 @dataclass(frozen=True)
@@ -76,8 +76,8 @@ class Create:
     values: Mapping[str, Any]
 
 
-Write: TypeAlias = Put | Change | Create
-Decide: TypeAlias = "Callable[[Row], Write | Iterable[Write] | None]"
+type Write = Put | Change | Create
+type Decide = "Callable[[Row], Write | Iterable[Write] | None]"
 
 
 def put(table: str, values: Mapping[str, Any], *, written_at: int | None) -> Put:

@@ -130,7 +130,7 @@ def plan_writes(
             return None
         try:
             value = convert_number(value, shape[column].type)
-        except (ValueError, ArithmeticError):
+        except ValueError, ArithmeticError:
             raise MigrationFailed(
                 f"{table}.{column} has the type {shape[column].type}, which can't hold {value!r} of the row {key}. "
                 "Convert the value in the migration's `value_of`, and sync again"

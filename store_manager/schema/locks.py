@@ -50,7 +50,7 @@ def describe_process() -> str:
     """Return this process as an operator can find it: host, process id, user."""
     try:
         user = getpass.getuser()
-    except (KeyError, OSError):  # a container may run under a user id without a name
+    except KeyError, OSError:  # a container may run under a user id without a name
         user = str(os.getuid())
     return f"{socket.gethostname()}, process {os.getpid()}, user {user}"
 

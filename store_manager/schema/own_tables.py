@@ -29,7 +29,6 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
     from store_manager.database.connections import Database
-    from store_manager.database.queries import RowT
 
 PREFIX = "schema_"
 """The names of these tables begin with it."""
@@ -344,7 +343,7 @@ def read_history(database: Database, limit: int) -> tuple[list[SchemaEvent], dic
     return events, {one.name: Checkpoints(database, one.name, one.checksum).describe() for one in begun}
 
 
-def _read(database: Database, statement: Query[RowT], **values: Any) -> list[RowT]:
+def _read[RowT](database: Database, statement: Query[RowT], **values: Any) -> list[RowT]:
     """Return every row; asks again for half a minute, or until the deadline."""
 
     def read() -> list[RowT]:
@@ -353,7 +352,7 @@ def _read(database: Database, statement: Query[RowT], **values: Any) -> list[Row
     return conditional.retry_until_response(read, TRANSIENT_ERRORS)
 
 
-def _write(database: Database, statement: Query[RowT], row: RowT) -> None:
+def _write[RowT](database: Database, statement: Query[RowT], row: RowT) -> None:
     """Insert or delete a row; sends it again for half a minute, or until the deadline."""
     write = partial(database.session.execute, statement, statement.bind(row))
     conditional.retry_until_response(write, TRANSIENT_ERRORS)

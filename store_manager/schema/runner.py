@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 from cassandra import RequestValidationException
 from cassandra.protocol import SyntaxException
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from store_manager.schema.steps import Step
     from store_manager.settings import Settings
 
-SyncProgress: TypeAlias = "Step | BackfillProgress | str"
+type SyncProgress = "Step | BackfillProgress | str"
 """A step that is about to run, how far a back-fill is, or a sentence."""
 
 _REFUSALS = (RequestValidationException, SyntaxException)

@@ -149,7 +149,7 @@ def _normalise(name: str, value: Any) -> Any:
         return _normalise_policy(str(value))
     try:
         return float(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return str(value).lower()
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid5
 
 from store_manager.schema.errors import SchemaRefused
@@ -64,7 +64,7 @@ class Column:
         return f"{self.type} ({self.role})"
 
 
-Shape: TypeAlias = dict[str, Column]
+type Shape = dict[str, Column]
 """The columns of a table, by name."""
 
 

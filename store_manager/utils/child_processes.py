@@ -15,7 +15,7 @@ import sys
 import tempfile
 import threading
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from store_manager.errors import Contended
 
@@ -28,13 +28,12 @@ MAX_TIME_S = 60
 _PYTHON_FAILED, _NO_MEMORY = 1, 3
 """Exit statuses of the child."""
 
-T = TypeVar("T")
 
 _running = threading.Lock()
 """A process has one child at a time."""
 
 
-def call(function: Callable[..., T], *arguments: Any) -> T:
+def call[T](function: Callable[..., T], *arguments: Any) -> T:
     """Return or raise what a function of a module does. Raises `MemoryError`, and `Contended` if time runs out."""
     command = [sys.executable, "-P", "-m", __name__]
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}

@@ -60,7 +60,7 @@ class ClockRecord:
         try:
             checksum, _, text = path.read_bytes().partition(b" ")
             return cls(**json.loads(text)) if int(checksum) == zlib.crc32(text) else None
-        except (OSError, ValueError, TypeError):
+        except OSError, ValueError, TypeError:
             return None
 
     def encode(self) -> str:

@@ -7,28 +7,26 @@ from contextlib import suppress
 from contextvars import copy_context
 from functools import cache, partial
 from itertools import islice
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, overload
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
 
-T = TypeVar("T")
-SecondT = TypeVar("SecondT")
-ThirdT = TypeVar("ThirdT")
-ResultT = TypeVar("ResultT")
 
 THREADS = 256
 """Enough for 64 `HTTP_THREADS`: each request runs at most four parts beside the one in its own thread."""
 
 
 @overload
-def run(first: Callable[[], T], second: Callable[[], SecondT], /, *, pool: str = ...) -> tuple[T, SecondT]: ...
+def run[T, SecondT](
+    first: Callable[[], T], second: Callable[[], SecondT], /, *, pool: str = ...
+) -> tuple[T, SecondT]: ...
 @overload
-def run(
+def run[T, SecondT, ThirdT](
     first: Callable[[], T], second: Callable[[], SecondT], third: Callable[[], ThirdT], /, *, pool: str = ...
 ) -> tuple[T, SecondT, ThirdT]: ...
 @overload
-def run(first: Callable[[], T], /, *others: Callable[[], T], pool: str = ...) -> tuple[T, ...]: ...
+def run[T](first: Callable[[], T], /, *others: Callable[[], T], pool: str = ...) -> tuple[T, ...]: ...
 def run(first: Callable[[], Any], /, *others: Callable[[], Any], pool: str = "parallel") -> tuple[Any, ...]:
     """Run these functions in parallel and return their results; raise the error of the first one that failed.
 
@@ -44,7 +42,7 @@ def run(first: Callable[[], Any], /, *others: Callable[[], Any], pool: str = "pa
             future.exception()  # waits for the end
 
 
-def run_each(function: Callable[[T], object], items: Sequence[T], *, at_once: int, pool: str) -> None:
+def run_each[T](function: Callable[[T], object], items: Sequence[T], *, at_once: int, pool: str) -> None:
     """Call a function with each item, in at most `at_once` threads; otherwise as `run`."""
     waiting = iter(items)  # shared: each thread takes the next item
 
@@ -55,7 +53,9 @@ def run_each(function: Callable[[T], object], items: Sequence[T], *, at_once: in
     run(*[work] * max(1, min(at_once, len(items))), pool=pool)
 
 
-def read_each(read: Callable[[T], ResultT], items: Iterable[T], at_once: int = 8) -> Iterator[tuple[T, ResultT]]:
+def read_each[T, ResultT](
+    read: Callable[[T], ResultT], items: Iterable[T], at_once: int = 8
+) -> Iterator[tuple[T, ResultT]]:
     """Yield each item with its result, in order. Only `at_once` results are read together and held in memory."""
     waiting = iter(items)
     while some := list(islice(waiting, at_once)):

@@ -113,7 +113,7 @@ def narrowed(now, before):
     if isinstance(now, dict) and isinstance(before, dict):
         return {name: narrowed(now[name], before[name]) for name in before if name in now}
     if isinstance(now, list) and isinstance(before, list) and len(now) == len(before):
-        return list(map(narrowed, now, before))
+        return list(map(narrowed, now, before, strict=False))
     return now
 
 

@@ -19,7 +19,9 @@ def make(tmp_path):
     for name in ("pyproject.toml", "requirements-run.lock", "store_manager/vendor.py"):
         (tmp_path / name).touch()
     (tmp_path / "store_manager/web/static/vendor/preact.js").touch()
-    (tmp_path / "awk").symlink_to(shutil.which("awk"))
+    shutil.copy(ROOT / ".python-version", tmp_path)
+    for program in ("awk", "cat"):
+        (tmp_path / program).symlink_to(shutil.which(program))
     write_program(tmp_path / "python3", f'"{sys.executable}" -c "import sys; sys.version_info = 3, 99; $2"')
 
     def run(*arguments):
@@ -37,15 +39,22 @@ def write_program(path, line):
 
 
 def test_a_python_that_cannot_work_is_refused_in_a_sentence(make):
-    assert make("run").stderr.startswith("error: the store needs Python 3.11 to 3.14, and python3 is none of them")
+    assert make("run").stderr.startswith("error: the store needs Python 3.14, and python3 is another one")
 
 
 @pytest.mark.parametrize("target", ["run", "setup"])
 def test_another_python_is_found_and_installs_only_the_store(make, tmp_path, target):
-    write_program(tmp_path / "python3.13", f'"{sys.executable}" "$@"')
+    write_program(tmp_path / "python3.14", f'"{sys.executable}" "$@"')
     commands = make("--dry-run", target).stdout
-    assert "python3.13 -m venv" in commands
+    assert "python3.14 -m venv" in commands
     assert set(re.findall(r"requirements\S*lock", commands)) == {"requirements-run.lock"}
+
+
+def test_the_python_that_an_upgrade_names_is_taken_only_if_it_still_fits(make, tmp_path):
+    for name in ("python3.14", "own/python"):
+        write_program(tmp_path / name, f'"{sys.executable}" "$@"')
+    assert "own/python -m venv" in make("--dry-run", "install", "PYTHON=own/python").stdout
+    assert "python3.14 -m venv" in make("--dry-run", "install", "PYTHON=python3").stdout
 
 
 def test_a_failed_pip_stops_a_make_that_ignores_shell_flags(make, tmp_path):

@@ -363,7 +363,7 @@ def _read_items(given: list[dict[str, Any]]) -> list[Item]:
 def read_ordered_items(body: dict[str, Any], param: str = "items") -> list[ReturnedItem]:
     """Return the units of an order that a request hands over, cancels or returns. Raises `RequestInvalid`."""
     items = _add_product_ids(body.get(param, []), param)
-    return [ReturnedItem(**item | {"note": line_notes.clean(item.get("note"))}) for item in items]
+    return [ReturnedItem(**{**item, "note": line_notes.clean(item.get("note"))}) for item in items]
 
 
 def _add_product_ids(given: list[dict[str, Any]], param: str) -> list[dict[str, Any]]:

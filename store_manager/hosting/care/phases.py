@@ -89,7 +89,7 @@ def _ask(settings: Settings) -> Phase | None:
     except OSError as error:
         cause = error.reason if isinstance(error, URLError) else error
         return Phase.FROZEN if isinstance(cause, TimeoutError) else None
-    except (HTTPException, ValueError, LookupError, TypeError):
+    except HTTPException, ValueError, LookupError, TypeError:
         return None
     return Phase.SELLING if can_write else Phase.WITHOUT_DATABASE
 

@@ -83,7 +83,7 @@ def find() -> Membership | None:
     try:
         values = machine_files.MEMBERSHIP.read()
         return rosters.parse(Membership, values, roster=Roster.parse(values["roster"]), absences=absences.parse(values))
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
         raise DeploymentInvalid(

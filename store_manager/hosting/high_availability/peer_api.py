@@ -100,7 +100,7 @@ def serving(
                     response = respond(_receive(connection), bool(connection.getpeercert()))
                 except StoreError as error:
                     response = {"refusal": error.message}
-                except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+                except ValueError, LookupError, TypeError, AttributeError, RecursionError:
                     response = {"refusal": "The request is malformed."}
                 _send(connection, response)
 

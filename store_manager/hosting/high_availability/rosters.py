@@ -8,7 +8,7 @@ Invariant: before FACTOR_3, the first machine has every acknowledged write. From
 from __future__ import annotations
 
 from dataclasses import dataclass, fields, replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager.services.system.machine_states import GrowthStep
 from store_manager.utils.token_ring import FIRST_TOKEN
@@ -21,10 +21,8 @@ FIRST = 1
 NODE_PORTS = range(7000, 7009)
 """Cassandra knows a node by its address and port. With a port of its own, a node may get another one's address."""
 
-Record = TypeVar("Record")
 
-
-def parse(kind: type[Record], values: Mapping[str, Any], **parsed: Any) -> Record:
+def parse[Record](kind: type[Record], values: Mapping[str, Any], **parsed: Any) -> Record:
     """Return a dataclass from JSON. It skips unknown fields, because a newer version may have written them."""
     known = {one.name for one in fields(kind)}  # type: ignore[arg-type]
     return kind(**{name: value for name, value in values.items() if name in known} | parsed)

@@ -6,7 +6,7 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from store_manager.hosting.errors import DeploymentInvalid
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 MACHINE_COUNT = 3
 USUAL_PREFIX_LENGTH = 24
 
-Host: TypeAlias = IPv4Address | IPv6Address | str
+type Host = IPv4Address | IPv6Address | str
 """An IP address, or a DNS name in lower case."""
 
 _DNS_NAME = re.compile(r"([a-z0-9][a-z0-9-]{0,62}\.)*[a-z][a-z0-9-]{0,62}")

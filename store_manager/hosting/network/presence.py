@@ -126,7 +126,7 @@ def _get(settings: Settings, path: str, timeout_s: float = PROBE_TIMEOUT_S) -> t
         return 0, b""
     try:
         return _request(settings, path, timeout_s)
-    except (OSError, http.client.HTTPException):
+    except OSError, http.client.HTTPException:
         return 0, b""
 
 

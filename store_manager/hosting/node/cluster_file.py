@@ -40,7 +40,7 @@ class ClusterRecord:
         try:
             values = machine_files.CLUSTER_RECORD.at(path).read()
             lists = ("joined", "replacing", "second_datacenter")
-            return cls(**values | {name: tuple(values.get(name, ())) for name in lists})
+            return cls(**{**values, **{name: tuple(values.get(name, ())) for name in lists}})
         except FileNotFoundError:
             raise NodeError(f"There is no cluster in {path.parent}: bring one up first.") from None
         except (ValueError, TypeError, AttributeError) as error:

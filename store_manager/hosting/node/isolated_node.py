@@ -27,4 +27,4 @@ class IsolatedCluster(LocalCluster):
     @property
     def nodes(self) -> list[Node]:
         """The one node. It has ports of its own on 127.0.0.1, at which no command and no other node looks for it."""
-        return [IsolatedNode(**vars(super().nodes[0]) | {"on_localhost": True})]
+        return [IsolatedNode(**{**vars(super().nodes[0]), "on_localhost": True})]

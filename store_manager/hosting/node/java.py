@@ -87,7 +87,7 @@ def _ask_version(java: Path) -> Version:
         done = subprocess.run(  # noqa: S603 (the runtime that the user chose, no shell)
             command, env=environment, capture_output=True, check=True, timeout=VERSION_TIMEOUT_S
         )
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return ()
     return _parse_version(done.stderr.decode(errors="replace"), after="version ")
 

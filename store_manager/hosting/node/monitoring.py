@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import socket
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cassandra import DriverException, OperationTimedOut
 from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable, Session
@@ -24,8 +24,6 @@ if TYPE_CHECKING:
 
 RESPONSE_TIMEOUT_S = 2.0
 PROTOCOL_VERSION = 5
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -79,10 +77,10 @@ class NodeClient:
         """Return the node's counts, None if it does not respond; it computes them over all tables, so ask rarely."""
         return self._ask(lambda session: OperationCounts(self._sum(session, "read"), self._sum(session, "write")))
 
-    def _ask(self, question: Callable[[Session], T]) -> T | None:
+    def _ask[T](self, question: Callable[[Session], T]) -> T | None:
         try:
             return question(self._session or self._connect())
-        except (NoHostAvailable, OperationTimedOut, ConnectionException, DriverException, ErrorMessage, OSError):
+        except NoHostAvailable, OperationTimedOut, ConnectionException, DriverException, ErrorMessage, OSError:
             self.close()
             return None
 

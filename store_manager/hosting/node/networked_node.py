@@ -11,7 +11,7 @@ import ssl
 import threading
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from cassandra.protocol import ErrorMessage
 
@@ -154,7 +154,12 @@ class MemberCluster(LocalCluster):
         """The node with its configuration. A seed does not stream data, so a new node is not among its own seeds."""
         config = self.config
         seeds = config.others if config.is_new else (f"{config.address}:{config.port}", *config.others)
-        changed = {"seeds": seeds, "initial_token": config.token, "joining": config.is_new, "config": config}
+        changed: dict[str, Any] = {
+            "seeds": seeds,
+            "initial_token": config.token,
+            "joining": config.is_new,
+            "config": config,
+        }
         return MemberNode(**vars(super().nodes[0]) | changed)
 
 

@@ -62,7 +62,7 @@ def find(path: Path, marker: str) -> psutil.Process | None:
         recorded = machine_files.NODE_PROCESS.at(path).read()
         process = psutil.Process(recorded["pid"])
         return process if marker in _command_line(process) and is_alive(process) else None
-    except (OSError, ValueError, LookupError, TypeError, psutil.Error):
+    except OSError, ValueError, LookupError, TypeError, psutil.Error:
         return None
 
 

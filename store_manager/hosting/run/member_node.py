@@ -117,7 +117,7 @@ def _started(heartbeat: Heartbeat, attempt: NodeAttempt, view: View, settings: S
                 names = [one.attribute for one in SETTINGS if one.name.startswith("CASSANDRA_")]
                 watched = settings.disk_alarm_path or str(cluster.directory)
                 yield replace(settings, **{name: getattr(connected, name) for name in names}, disk_alarm_path=watched)
-    except (AlreadyRunning, StartAgain, MachineAlone, MachineStopped):
+    except AlreadyRunning, StartAgain, MachineAlone, MachineStopped:
         raise
     except NodeError as error:
         if not heartbeat.view().needs_partner:

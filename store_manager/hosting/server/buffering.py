@@ -1,7 +1,7 @@
 """Takes requests in completely before their turn comes, so that slow clients keep nobody waiting.
 
 granian gives a request to a thread as soon as its headers have arrived, and has no time limit for the body. So there
-are as many threads as connections, of which only `HTTP_THREADS` work at the same time: those that wait for a body are
+are as many threads as requests, of which only `HTTP_THREADS` work at the same time: those that wait for a body are
 not among them. A client that begins a request and then sends nothing for a while is cut off.
 
 When more is asked than can be done, a part is refused at once, so that the rest is served as fast as ever.

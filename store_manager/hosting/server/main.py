@@ -9,6 +9,7 @@ from __future__ import annotations
 import errno
 import multiprocessing
 import os
+import resource
 import signal
 import socket
 import tempfile
@@ -44,8 +45,11 @@ IDLE_TIMEOUT_MS = 90_000
 SILENCE_TIMEOUT_S = 10
 """How much longer than the request timeout a client may be silent in the middle of a request."""
 
-MAX_CONNECTIONS = 800
-"""Connections of all worker processes together, below the usual limit of 1,024 open files."""
+MAX_REQUESTS = 800
+"""The requests that all worker processes together take in at once, each with a thread. As many more may wait."""
+
+OPEN_FILES = 10_240
+"""What a worker asks for, and the most that macOS grants. granian accepts connections until no file is left."""
 
 GRACE_S = 5
 """How much longer than the request timeout a worker may take to end."""
@@ -119,7 +123,7 @@ def serve(
 
 
 def _make_server(settings: Settings, address: str) -> Any:
-    connections = MAX_CONNECTIONS // settings.http_workers
+    requests = MAX_REQUESTS // settings.http_workers
     return PersistentServer(
         "store_manager.app:create_app",
         address=address,
@@ -128,8 +132,8 @@ def _make_server(settings: Settings, address: str) -> Any:
         http=HTTPModes.http1,
         http1_settings=HTTP1Settings(header_read_timeout=IDLE_TIMEOUT_MS),
         workers=settings.http_workers,
-        backpressure=connections,
-        blocking_threads=connections,
+        backpressure=requests,
+        blocking_threads=requests,
         ssl_cert=Path(settings.http_tls_cert) if settings.http_tls_cert else None,
         ssl_key=Path(settings.http_tls_key or settings.http_tls_cert) if settings.http_tls_cert else None,
         ssl_protocol_min=SSLProtocols.tls12,
@@ -179,6 +183,7 @@ def _load_worker(
     If the settings do not fit the data, the main process gets the reason, and ends with all its workers.
     """
     logs.muted_warnings.update(muted_warnings)
+    _allow_open_files()
     freezes.start_pulse(channel, settings.http_threads)
     try:
         app = load_app(settings)
@@ -199,6 +204,12 @@ def _load_worker(
         max_body_bytes=settings.max_body_bytes,
         max_file_bytes=partial(max_file_bytes, app),
     )
+
+
+def _allow_open_files() -> None:
+    """Raise the usual limit of 1,024, within which idle connections could leave no file for the database's."""
+    present, highest = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(present, min(highest, OPEN_FILES)), highest))
 
 
 def _load_app(settings: Settings, *, has_database: bool = True, has_jobs: bool = True) -> Flask:

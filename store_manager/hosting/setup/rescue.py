@@ -195,7 +195,7 @@ def _copy() -> IsolatedCluster:
         if shutil.disk_usage(own.home).free < needed_mb * 2**20:
             raise click.ClickException(f"The copy of the data needs {needed_mb:,} MB free in {own.home}. Make room.")
         with showing_steps("Copying this machine's data"):
-            return IsolatedCluster(**vars(own) | {"home": data_copies.make_trial(), "production_jit": False})
+            return IsolatedCluster(**{**vars(own), "home": data_copies.make_trial(), "production_jit": False})
     except OSError as error:
         raise click.ClickException(f"{own.directory} can't be copied. Check the disk: {error!s:.400}") from error
 

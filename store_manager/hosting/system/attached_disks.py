@@ -134,6 +134,6 @@ def _run(*command: str) -> str:
     """Return what a program prints, or nothing if it fails."""
     try:
         done = subprocess.run(command, capture_output=True, check=True, timeout=TIMEOUT_S)  # noqa: S603
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return ""
     return done.stdout.decode(errors="replace")

@@ -44,7 +44,7 @@ If one of three machines is left, it may have newer data. First type in its stor
    .venv/bin/store-manager machines rescue ~/shop.backup
 
 1. Leave the tablets as they are: they hold the latest sales.
-2. Connect a machine with Debian 12 or later to the shop's network.{preparations}
+2. Connect a machine to the shop's network. It needs Python 3.14, as in Ubuntu 26.04.{preparations}
 3. Type:
 
    sudo apt-get install git make python3-venv iproute2 nano

@@ -251,7 +251,7 @@ def read_state() -> State:
     command = ["systemctl", "show", NAME, "--property=ActiveState,MainPID,UnitFileState"]
     try:
         shown = subprocess.run(command, capture_output=True, text=True, check=True, timeout=ASK_TIMEOUT_S)  # noqa: S603
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return State()
     values = dict(line.partition("=")[::2] for line in shown.stdout.splitlines())
     return State(

@@ -14,7 +14,7 @@ import threading
 from array import array
 from collections import Counter
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao.scans import ScanPage
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from store_manager.models.base import StoreModel
     from store_manager.models.orders import Order
 
-T = TypeVar("T")
 
 GROUPS = 65_536
 """A sum takes 8 bytes. The more groups there are, the fewer orders are read again beside one that differs."""
@@ -93,7 +92,7 @@ class Checksums:
         """Yield the ids of the orders that differ."""
         return self.select(OrderRow, scanned_rows.scan_keys(OrderRow), lambda row: row.order_id)
 
-    def select(
+    def select[T](
         self, model: type[StoreModel], pages: Iterable[ScanPage[T]], order_id_of: Callable[[T], UUID | None]
     ) -> Iterator[ScanPage[T]]:
         """Yield the rows of a compared table whose orders differ. If no order does, the pages are not read."""

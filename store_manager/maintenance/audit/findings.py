@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from enum import StrEnum
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import clock_resets as clock_reset_rows
@@ -22,8 +22,6 @@ if TYPE_CHECKING:
     from store_manager.dao.scans import ScanPage
     from store_manager.settings import Settings
 
-T = TypeVar("T")
-KeyT = TypeVar("KeyT")
 
 MAX_INSPECTIONS = 3
 """How often to inspect a row that changes during the inspection."""
@@ -159,7 +157,7 @@ class GracePeriod:
         return GracePeriod(self.limit + self.recovery)
 
 
-class Check(ABC, Generic[T, KeyT]):
+class Check[T, KeyT](ABC):
     """Checks all rows of one table: first each page quickly, then each suspicious row thoroughly.
 
     A page may be outdated when it is checked. An inspection reads the row again, at SERIAL where that matters.
@@ -195,7 +193,7 @@ class Check(ABC, Generic[T, KeyT]):
         return []
 
 
-def inspect_unchanged(
+def inspect_unchanged[T](
     read: Callable[[], T | None], version_of: Callable[[T], Hashable], judge: Callable[[T], list[Finding]]
 ) -> list[Finding]:
     """Read a row, judge it, and return the findings if the row is still unchanged afterwards.

@@ -9,7 +9,7 @@ import math
 import threading
 from functools import partial
 from itertools import chain
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager.dao import conditional
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 MAX_UNPROVEN = 100_000
 """How many fulfilments and returns are collected in memory before their movements are looked up in the ledger."""
 
-Unproven: TypeAlias = dict[StockId, dict[UUID, tuple[str, int]]]
+type Unproven = dict[StockId, dict[UUID, tuple[str, int]]]
 """By stock and operation, what names it in a finding, and what it added to the units on hand."""
 
 

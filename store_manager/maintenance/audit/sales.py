@@ -5,7 +5,7 @@ from __future__ import annotations
 from calendar import monthrange
 from datetime import date
 from functools import partial
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import scans as scanned_rows
@@ -19,7 +19,7 @@ from store_manager.services.indexes.periods import Length
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-SumGroup: TypeAlias = tuple[str, str, date]
+type SumGroup = tuple[str, str, date]
 """A location's months and the first day of their year, or `ALL`, the length `DAY` and a day."""
 
 

@@ -90,7 +90,7 @@ def encrypt(plain: IO[bytes], encrypted: IO[bytes], recipients: Sequence[Recipie
     except (pyrage.EncryptError, pyrage.DecryptError) as error:
         raise BackupFailed(f"The backup can't be encrypted: {error}") from error
     plain.seek(0)
-    if decrypted.digest() != hashlib.file_digest(plain, "sha256").digest():  # type: ignore[arg-type]
+    if decrypted.digest() != hashlib.file_digest(plain, "sha256").digest():  # type: ignore[call-overload]
         raise BackupFailed("The encrypted backup differs from the original. Check the disk")
 
 

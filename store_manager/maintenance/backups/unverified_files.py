@@ -61,7 +61,7 @@ def storing(target: Target, name: str) -> Iterator[None]:
     backup_records.record_unverified(str(target.storage), {name, *may_still_arrive, *find(target, present)})
     try:
         yield
-    except (StorageFailed, BackupFailed):
+    except StorageFailed, BackupFailed:
         with suppress(StorageFailed):
             target.storage.delete(name)
         raise

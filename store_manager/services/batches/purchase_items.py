@@ -51,7 +51,7 @@ def find_products(lines: list[Line]) -> None:
     for line, names in zip(lines, names_by_line, strict=True):
         found_by_item = [next(all_found) for _ in names]
         try:
-            line.item_products = list(map(_require_one_product, names, found_by_item))
+            line.item_products = list(map(_require_one_product, names, found_by_item, strict=True))
         except ReferenceInvalid as error:
             line.note_error(error)
 
@@ -60,7 +60,7 @@ def find_products_again(line: Line) -> None:
     """Find the products of a line that an earlier call has planned. Raises `ReferenceInvalid`."""
     if line.was_tried:
         names = _list_names(line)
-        line.item_products = list(map(_require_one_product, names, find_named(names)))
+        line.item_products = list(map(_require_one_product, names, find_named(names), strict=True))
 
 
 def list_items(line: Line) -> list[GivenItem]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, ClassVar, Generic
+from typing import TYPE_CHECKING, Any, ClassVar
 from uuid import UUID, uuid4
 
 from store_manager.dao import conditional
@@ -16,18 +16,17 @@ from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
 from store_manager.services.unique_values import creation, lookups, row_changes
-from store_manager.services.unique_values.resources import RowT
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator, Mapping
 
-    from store_manager.models.base import StoreModel
+    from store_manager.models.base import StoreModel, UniqueModel
     from store_manager.services.batches.lines import Line
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.services.unique_values.resources import UniqueResource
 
 
-class ResourceKind(Kind, Generic[RowT]):
+class ResourceKind[RowT: UniqueModel](Kind):
     """New products or customers, and new values for those that exist."""
 
     resource: UniqueResource[RowT]
@@ -136,13 +135,15 @@ class ResourceKind(Kind, Generic[RowT]):
         row_changes.end(self.resource, self.resource.id_of(row), row.version)
 
 
-def compare_values(resource: UniqueResource[RowT], line: Line, row: RowT, given: Mapping[str, object]) -> None:
+def compare_values[RowT: UniqueModel](
+    resource: UniqueResource[RowT], line: Line, row: RowT, given: Mapping[str, object]
+) -> None:
     """Note which of these values, by column, differ from those of a row."""
     line.after = {name: value for name, value in given.items() if not _is_same(resource, row, name, value)}
     line.before = {name: getattr(row, name) for name in line.after}
 
 
-def _is_same(resource: UniqueResource[RowT], row: RowT, name: str, value: Any) -> bool:
+def _is_same[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT, name: str, value: Any) -> bool:
     """Tell whether a row has a value; a barcode is the same however it was scanned."""
     column = next((column for column in resource.unique if column.name == name), None)
     if column is None or not isinstance(value, str):
@@ -150,7 +151,7 @@ def _is_same(resource: UniqueResource[RowT], row: RowT, name: str, value: Any) -
     return column.key_of(value) == column.key_in(row)
 
 
-def change_values(resource: UniqueResource[RowT], line: Line) -> str:
+def change_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line) -> str:
     """Change a row that still has the values that the line was planned with; return the outcome."""
     if not line.after:
         return LineOutcome.UNCHANGED
@@ -164,7 +165,7 @@ def change_values(resource: UniqueResource[RowT], line: Line) -> str:
     return LineOutcome.CHANGED if has_changed else LineOutcome.UNCHANGED
 
 
-def restore_values(resource: UniqueResource[RowT], line: Line) -> str:
+def restore_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line) -> str:
     """Give a row its former values, if it still has those of the line; return the outcome."""
     return (
         LineOutcome.CHANGED
@@ -173,7 +174,9 @@ def restore_values(resource: UniqueResource[RowT], line: Line) -> str:
     )
 
 
-def _replace(resource: UniqueResource[RowT], row_id: UUID, before: dict[str, Any], after: dict[str, Any]) -> bool:
+def _replace[RowT: UniqueModel](
+    resource: UniqueResource[RowT], row_id: UUID, before: dict[str, Any], after: dict[str, Any]
+) -> bool:
     """Change values; return False if the row has the new ones already.
 
     Raises `VersionStale` if it has neither those nor the former ones: somebody else has changed them since.

@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 from itertools import takewhile
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
@@ -74,15 +74,12 @@ class Count:
     """Whether it may count off units that open orders have reserved."""
 
 
-ChangeT_co = TypeVar("ChangeT_co", bound=Count | Adjustment, covariant=True)
-
-
 @dataclass(frozen=True)
-class StockRequest(Generic[ChangeT_co]):
+class StockRequest[ChangeT: Count | Adjustment]:
     """A line, and the change that it asks of its product's stock at its location."""
 
     line: Line
-    change: ChangeT_co
+    change: ChangeT
 
 
 def _read_request(line: Line) -> StockRequest[Count | Adjustment]:
@@ -162,9 +159,11 @@ def _note_units(line: Line, done: UnitsChange) -> str:
 # Previewing and doing
 
 
-def preview_units(requests: Sequence[StockRequest[ChangeT_co]]) -> list[tuple[StockRequest[ChangeT_co], UnitsChange]]:
+def preview_units[ChangeT: Count | Adjustment](
+    requests: Sequence[StockRequest[ChangeT]],
+) -> list[tuple[StockRequest[ChangeT], UnitsChange]]:
     """Return the requests that could be done now, each with its change. The lines of the others get their problems."""
-    by_location: dict[str, list[tuple[StockRequest[ChangeT_co], Operation]]] = {}
+    by_location: dict[str, list[tuple[StockRequest[ChangeT], Operation]]] = {}
     seen = _find_stocks([request.line for request in requests if _is_dated_count(request.change)])
     for request in requests:
         try:

@@ -17,7 +17,7 @@ come first.
 from __future__ import annotations
 
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import planned_changes as planned_change_rows
@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line
     from store_manager.services.indexes.change_plans import PreparedChange
 
-LineT = TypeVar("LineT")
 
 SHARE_OF_PREPARING, SHARE_OF_WRITING = 0.5, 0.9
 """Which part of the time that is left steps 1 and 2 have."""
@@ -56,7 +55,7 @@ def run(lines: list[Line], prepare: Callable[[list[Line]], None], do: Callable[[
         _finish(changes)
 
 
-def prepare_each(lines: list[LineT], prepare: Callable[[LineT], None]) -> None:
+def prepare_each[LineT](lines: list[LineT], prepare: Callable[[LineT], None]) -> None:
     """Prepare lines in parallel, because some need a read. A line that fails meets its error again when it is done."""
 
     def try_to_prepare(line: LineT) -> None:

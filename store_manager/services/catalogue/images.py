@@ -48,7 +48,7 @@ def make_small_jpeg(file: bytes, max_side: int = MAX_SIDE) -> bytes:
             small = _reduce(image).resize(size)
             with suppress(Exception):  # a photo with damaged metadata is still a photo
                 small = small.transpose(_TURNS[image.getexif()[ExifTags.Base.Orientation]])
-    except (ImageRefused, MemoryError):
+    except ImageRefused, MemoryError:
         raise
     except Exception as error:
         # Pillow allocates a WebP before it tells its size, and does not say that memory was the reason of a failure.
@@ -85,6 +85,7 @@ def _to_rgba(image: Image.Image) -> Image.Image:
     if image.mode != "I;16":
         return image.convert("RGBA")
     grey = image.point(lambda value: value / 257).convert("L")  # Pillow would make all values above 255 white
-    if isinstance(clear := grey.info.pop("transparency", None), int):
+    grey.info.pop("transparency", None)  # in 8 bits, it would stand for other greys too
+    if isinstance(clear := image.info.get("transparency"), int):
         grey.putalpha(image.convert("I").point([255 * (value != clear) for value in range(1 << 16)], "L"))
     return grey.convert("RGBA")

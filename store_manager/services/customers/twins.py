@@ -6,7 +6,7 @@ import re
 from collections import defaultdict
 from dataclasses import dataclass
 from itertools import chain, islice
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from store_manager.dao import scans as scanned_rows
 from store_manager.models.claims import ResourceState
@@ -20,7 +20,6 @@ if TYPE_CHECKING:
 
     from store_manager.models.users import User
 
-T = TypeVar("T")
 
 MAX_TWINS = 5
 """How many twins of one contact are offered."""
@@ -58,7 +57,7 @@ class Contact:
 
 
 @dataclass(frozen=True)
-class Twin(Generic[T]):
+class Twin[T]:
     """A customer, or a row of a file, and what it has in common with a contact."""
 
     owner: T
@@ -66,7 +65,7 @@ class Twin(Generic[T]):
     same_phone: bool
 
 
-class Directory(Generic[T]):
+class Directory[T]:
     """Contacts in memory, each with its owner. The time to find a twin does not grow with their number."""
 
     def __init__(self) -> None:

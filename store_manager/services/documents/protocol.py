@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol
 
 from store_manager.dao import conditional
 from store_manager.errors import Conflict, Contended, ReferenceInvalid, RequestInvalid
@@ -34,11 +34,8 @@ class Document(Protocol):
         """The row with `version`, `settled` and `updated_at`."""
 
 
-D = TypeVar("D", bound=Document)
-
-
 @dataclass(frozen=True)
-class DocumentKind(Generic[D]):
+class DocumentKind[D: Document]:
     """How to read and settle the documents of one kind. `noun` names them in messages."""
 
     noun: str
@@ -78,7 +75,7 @@ class DocumentKind(Generic[D]):
                 try:
                     if changed := step(document):
                         return changed
-                except (Conflict, ReferenceInvalid, RequestInvalid):
+                except Conflict, ReferenceInvalid, RequestInvalid:
                     # Another call with this key may have used up a card or a stock. It has then made its step first.
                     if key is None or self.read(document_id).head.version == head.version:
                         raise

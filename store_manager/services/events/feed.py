@@ -101,7 +101,7 @@ def _position_of(cursor: str, restore: str) -> str:
     try:
         position, its_restore = str(paging.decode_cursor(cursor, _CURSOR)).split("|")
         is_too_old = has_expired(position)
-    except (RequestInvalid, ValueError):
+    except RequestInvalid, ValueError:
         raise field_error("after", "is not a valid cursor; use the `next` value of the previous response") from None
     if its_restore != restore:
         raise CursorExpired("The store was restored from a backup, or its clock went back, after this cursor was made.")

@@ -173,7 +173,7 @@ def _parse_pause(retry_after: str) -> timedelta:
         return timedelta(seconds=min(float(retry_after), MAX_RETRY_AFTER.total_seconds()))
     try:
         moment = parsedate_to_datetime(retry_after)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return timedelta(0)
     return min(moment.replace(tzinfo=moment.tzinfo or UTC) - clocks.system_time(), MAX_RETRY_AFTER)
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
@@ -24,11 +24,9 @@ from store_manager.services.requests import outcomes
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-T = TypeVar("T")
-
 
 @dataclass
-class PreparedChange(Generic[T]):
+class PreparedChange[T]:
     """A change that has its plan, and lacks only its conditional `write`. That has a true result if it is applied."""
 
     plan_id: UUID
@@ -54,12 +52,12 @@ class PreparedChange(Generic[T]):
         return result
 
 
-def make(change: Change | None, write: Callable[[], T], **where: object) -> T:
+def make[T](change: Change | None, write: Callable[[], T], **where: object) -> T:
     """Plan a change, send its write, and list it if the result is true. `where` are more columns of the plan."""
     return write() if change is None else PreparedChange(store(change, **where), change, write).make()
 
 
-def make_edit(change: Change | None, former_id: UUID | None, write: Callable[[UUID], T]) -> T:
+def make_edit[T](change: Change | None, former_id: UUID | None, write: Callable[[UUID], T]) -> T:
     """Do as `make`, for a row that keeps only the id of its last plan. `write` gets the id after `former_id`."""
     with outcomes.preparing():  # afterwards, nothing would prove that the former change was made
         for former in planned_change_rows.find_many([former_id]) if former_id else ():

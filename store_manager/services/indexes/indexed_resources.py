@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import indexes as index_rows
@@ -28,13 +28,12 @@ if TYPE_CHECKING:
     from store_manager.database.queries import BatchPart
     from store_manager.models.base import StoreModel
 
-T = TypeVar("T")
 
 BATCHES_AT_ONCE = 16
 
 
 @dataclass(frozen=True)
-class Index(Generic[T]):
+class Index[T]:
     """The rows that a table needs for each resource. Unless the index `is_exact`, the audit accepts surplus rows."""
 
     table: IndexTable
@@ -46,7 +45,7 @@ class Index(Generic[T]):
 
 
 @dataclass(eq=False)
-class IndexedResource(Generic[T]):
+class IndexedResource[T]:
     """A kind of resource and its indexes. Its Model has a UUID as partition key, `created_at` and `updated_at`."""
 
     name: str

@@ -9,7 +9,7 @@ from decimal import Decimal
 from enum import StrEnum
 from fractions import Fraction
 from itertools import repeat
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 import orjson
 
@@ -114,7 +114,7 @@ class Sold:
         )
 
 
-Totals: TypeAlias = dict[Any, Sold]
+type Totals = dict[Any, Sold]
 """What was sold, by the keys of a `Dimension`."""
 
 

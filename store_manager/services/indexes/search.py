@@ -9,7 +9,7 @@ from __future__ import annotations
 import hashlib
 import re
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from store_manager.dao import words as word_rows
 from store_manager.database import context
@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from store_manager.dao.indexes import IndexRow
     from store_manager.services.indexes.indexed_resources import IndexedResource
 
-T = TypeVar("T")
 
 LENGTHS = (*range(1, 14), *range(16, 65, 4))
 """How many letters the beginnings in the index have: any number up to that of a barcode, then every fourth."""
@@ -50,7 +49,7 @@ _CURSOR = re.compile(r"[0-9a-f]{24}/\d{1,2}")
 
 
 @dataclass
-class Search(Generic[T]):
+class Search[T]:
     """Declares that the resources of one kind are searched. A column may hold one text, a list or a map of texts."""
 
     kind: str

@@ -357,7 +357,7 @@ def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
             prices_include_tax=terms.prices_include_tax,
             exempt_from=terms.exempt_from,
         )
-        rows, total = list(map(_with_amounts, lines, priced.lines)), priced.total
+        rows, total = list(map(_with_amounts, lines, priced.lines, strict=True)), priced.total
         taken = zip(terms.discounts, priced.discounts, strict=True)
         terms = replace(terms, discounts=tuple(replace(one, applied=amount) for one, amount in taken))
     if terms.promotions:

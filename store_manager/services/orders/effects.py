@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from store_manager.models.gift_cards import ACCOUNT, CardOperation, PointsBalance
 from store_manager.models.handovers import HandoverKind
@@ -188,7 +188,7 @@ class Book:
         return books.record_booking(self.booking)
 
 
-Effect: TypeAlias = Move | Credit | UndoDebit | Book
+type Effect = Move | Credit | UndoDebit | Book
 
 
 def of_last_change(order: Order) -> list[Effect]:

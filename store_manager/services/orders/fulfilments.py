@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from store_manager.services.orders.payment_entries import Stamp, Tender
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-SwapPreparer: TypeAlias = "Callable[[Order, Sequence[refunds.Units], Stamp], list[Tender]]"
+type SwapPreparer = "Callable[[Order, Sequence[refunds.Units], Stamp], list[Tender]]"
 """Prepares the order that replaces some units, and returns the ways by which their refund pays for it. Idempotent."""
 
 MAX_HANDOVERS = 100

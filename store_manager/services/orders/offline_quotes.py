@@ -29,7 +29,7 @@ def apply(basket: Basket, now: datetime, flags: list[Flag]) -> Basket:
         return basket
     try:
         quoted = quoted_baskets.apply(basket, basket.quote, now)
-    except (QuoteStateConflict, ReferenceInvalid, RequestInvalid, OperationNotAllowed):
+    except QuoteStateConflict, ReferenceInvalid, RequestInvalid, OperationNotAllowed:
         flags.append(_flag(basket.quote.quote_id))
         return replace(basket, quote=None)
     if not basket.discounts:

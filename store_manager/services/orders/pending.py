@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 from uuid import UUID, uuid4
 
 from store_manager import clocks
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection
     from datetime import datetime
 
-Decide: TypeAlias = Callable[[Order], Order]
+type Decide = Callable[[Order], Order]
 
 
 class _HasOrder(Protocol):
@@ -39,10 +39,9 @@ class _HasOrder(Protocol):
     def order(self) -> Order: ...
 
 
-DraftT = TypeVar("DraftT", bound=_HasOrder)
-
-
-def prepare(make_draft: Callable[[UUID, datetime], DraftT], key: IdempotencyKey | None) -> DraftT | None:
+def prepare[DraftT: _HasOrder](
+    make_draft: Callable[[UUID, datetime], DraftT], key: IdempotencyKey | None
+) -> DraftT | None:
     """Write the intent by which recovery finds the order, while `make_draft` reads everything that the order names.
 
     Raises as `make_draft`, unless the key's first call has written its order: then it returns None.

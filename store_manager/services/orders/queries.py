@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import cache, partial
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import order_numbers as order_number_rows
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
 
-_Walker: TypeAlias = "Callable[..., listing_rows.Walk]"
+type _Walker = "Callable[..., listing_rows.Walk]"
 
 
 class _Source(NamedTuple):

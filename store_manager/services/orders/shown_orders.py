@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import structlog
 
@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Terms
     from store_manager.models.orders import OrderRow
 
-T = TypeVar("T")
 
 MAX_READ_S = 2.0
 """How long the response with a single order waits for the stocks, and for the name."""
@@ -79,7 +78,7 @@ def _read_names(orders: Sequence[Order]) -> dict[UUID, str]:
     return user_rows.find_names(filter(None, (order.head.user_id for order in orders)))
 
 
-def _try_reading(read: Callable[[], T]) -> T | None:
+def _try_reading[T](read: Callable[[], T]) -> T | None:
     try:
         with context.deadline(MAX_READ_S):
             return read()

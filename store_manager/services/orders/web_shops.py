@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
@@ -31,8 +31,6 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Entry
     from store_manager.models.orders import OrderRow
     from store_manager.models.users import User
-
-OrderT = TypeVar("OrderT", bound=Order)
 
 
 def owns(row: OrderRow | User) -> bool:
@@ -122,7 +120,7 @@ def hide_exemption(user: User) -> User:
     return user.replace(tax_exemption=None, exempt_from=None)
 
 
-def hide_staff_additions(order: OrderT) -> OrderT:
+def hide_staff_additions[OrderT: Order](order: OrderT) -> OrderT:
     """Return an order as its web shop sees it. The result must not be stored.
 
     The staff may have named a customer, applied a promotion's code, or taken money at a till. The reference of such a

@@ -6,7 +6,7 @@ import dataclasses
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from fractions import Fraction
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import money
@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-T = TypeVar("T")
 Lines = Mapping[UUID, ConsignmentRow]  # by product
 
 PURCHASE_ORDERS = ConsignmentKind(PURCHASE_ORDER, "purchase order", "/purchase-orders", PurchaseOrderNotFound)
@@ -106,7 +105,9 @@ def _choose_costs(items: Sequence[Item], lines: Lines) -> dict[UUID, Decimal | N
     return costs
 
 
-def _choose(items: Sequence[Item], lines: Lines, name: str, get: Callable[[Item | ConsignmentRow], T]) -> dict[UUID, T]:
+def _choose[T](
+    items: Sequence[Item], lines: Lines, name: str, get: Callable[[Item | ConsignmentRow], T]
+) -> dict[UUID, T]:
     """Return a field by product. An item without it takes its line's. Raises `RequestInvalid` if items disagree."""
     chosen: dict[UUID, T] = {}
     for number, item in enumerate(items):

@@ -15,14 +15,15 @@ from store_manager.services.stock import balances
 from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
+    from store_manager.models.base import UniqueModel
     from store_manager.models.orders import OrderIntent
-    from store_manager.services.unique_values.resources import RowT, UniqueResource
+    from store_manager.services.unique_values.resources import UniqueResource
 
 MAX_REPEATS = 20
 """How often the intent of a first count is written again while there is no stock: for ten minutes or more."""
 
 
-def fence_resources(resource: UniqueResource[RowT], found: list[OrderIntent]) -> None:
+def fence_resources[RowT: UniqueModel](resource: UniqueResource[RowT], found: list[OrderIntent]) -> None:
     """Give each product or customer a new version if it still has that of its intent."""
     rows = resource.rows.find_many({one.key for one in found})
     for intent in (one for one in found if one.key not in rows or rows[one.key].version <= one.version):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from functools import cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.models.locations import ALL
@@ -80,4 +80,5 @@ def _compare(
                 taxes=sum((tax.total for tax in booked.taxes), ZERO),
             )
         )
-    return [*found, LocationFigures(ALL, None, *(sum(getattr(one, name) for one in found) for name in _SUMMED))]
+    sums: list[Any] = [sum(getattr(one, name) for one in found) for name in _SUMMED]
+    return [*found, LocationFigures(ALL, None, *sums)]

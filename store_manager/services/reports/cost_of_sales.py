@@ -15,7 +15,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from functools import cache
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 from store_manager.database import context
@@ -66,7 +66,7 @@ class Costed:
         self.costed_lines += sign * other.costed_lines
 
 
-Groups: TypeAlias = defaultdict[Any, Costed]
+type Groups = defaultdict[Any, Costed]
 """Sales by the keys of the dimension `PRODUCT`, `TIME` or `CLERK`."""
 
 

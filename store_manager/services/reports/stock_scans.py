@@ -7,7 +7,7 @@ import time
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol
 from uuid import UUID
 
 from cassandra.metadata import Murmur3Token
@@ -29,8 +29,6 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock, StockPlace
 
-T = TypeVar("T")
-T_co = TypeVar("T_co", covariant=True)
 
 STOCKS_PER_READ = 500
 PRODUCTS_PER_READ = 100
@@ -60,14 +58,14 @@ class Scope:
         return [one.location for one in shop.current().all_locations] if self.location == ALL else [self.location]
 
 
-class Describe(Protocol[T_co]):
+class Describe[T](Protocol):
     """What a report does with some products."""
 
-    def __call__(self, product_ids: list[UUID], locations: list[str], /) -> Iterable[tuple[StockPlace, T_co | None]]:
+    def __call__(self, product_ids: list[UUID], locations: list[str], /) -> Iterable[tuple[StockPlace, T | None]]:
         """Yield stocks in the order of the products and locations, each with its line or None."""
 
 
-def read_lines(
+def read_lines[T](
     scope: Scope, describe: Describe[T], *, after: str | None, limit: int | None
 ) -> tuple[list[T], str | None]:
     """Return up to `limit` lines, and the position after which more may follow.
@@ -126,7 +124,7 @@ def list_stocks(product_ids: list[UUID], locations: list[str]) -> list[Stock]:
     return [stock for stocks in valuations.read_stocks(product_ids, locations).values() for stock in stocks]
 
 
-def describe_each(stocks: Sequence[Stock], describe: Callable[[Stock], T]) -> Iterator[tuple[StockPlace, T]]:
+def describe_each[T](stocks: Sequence[Stock], describe: Callable[[Stock], T]) -> Iterator[tuple[StockPlace, T]]:
     """Yield each stock with what `describe` returns, which may read its movements. Several are read at once."""
     for start in range(0, len(stocks), STOCKS_AT_ONCE):
         some = stocks[start : start + STOCKS_AT_ONCE]

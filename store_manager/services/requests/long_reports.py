@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar, copy_context
 from dataclasses import dataclass, field
 from functools import partial, wraps
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
@@ -26,8 +26,6 @@ from store_manager.services.requests import throttling
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterator
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 LAST_S = 0.5
 """A request stops waiting this long before its deadline."""
@@ -64,7 +62,7 @@ _lock = threading.Lock()
 _present: ContextVar[_Run | None] = ContextVar("long_report", default=None)
 
 
-def resumable(report: Callable[P, T]) -> Callable[P, T]:
+def resumable[**P, T](report: Callable[P, T]) -> Callable[P, T]:
     """Let a report go on after its request. Its result must depend only on its arguments, which must be hashable."""
 
     @wraps(report)

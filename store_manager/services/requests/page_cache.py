@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from store_manager.dao.caches import StoreCache
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable
 
-T = TypeVar("T")
 
 SHARED_S = 120.0
 
 
-class PageShare(Generic[T]):
+class PageShare[T]:
     """What the pages of one kind of report have read in this process, for `SHARED_S`."""
 
     def __init__(self) -> None:

@@ -8,7 +8,7 @@ import re
 from dataclasses import dataclass
 from datetime import date
 from itertools import count
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from store_manager.dao import listings as listing_rows
 from store_manager.database import context
@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from datetime import datetime
     from uuid import UUID
 
-T = TypeVar("T")
 
 MAX_EXAMINED = 500
 """About how many keys are examined for one page. Where few rows match, the page is short and has a `next`.
@@ -37,7 +36,7 @@ _DAY = re.compile(r"\d{4}-\d\d-\d\d")
 
 
 @dataclass(frozen=True)
-class Page(Generic[T]):
+class Page[T]:
     """A page of a collection; `next` is the cursor of the next page, or None on the last one."""
 
     items: list[T]
@@ -55,7 +54,7 @@ def decode_cursor(cursor: str | None, pattern: re.Pattern[str] = POSITION) -> st
         return None
     try:
         position = base64.b64decode(cursor + "=" * (-len(cursor) % 4), altchars=b"-_", validate=True).decode("ascii")
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         position = ""
     if not pattern.fullmatch(position) or not _has_valid_day(position):
         problem = FieldError("cursor", "is not a valid cursor; use the `next` value of the previous page")
@@ -73,7 +72,7 @@ def _has_valid_day(position: str) -> bool:
     return True
 
 
-def read_page(
+def read_page[T](
     walk: Callable[..., listing_rows.Walk],
     read_many: Callable[[list[UUID]], dict[UUID, T]],
     *,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from store_manager.models.gift_cards import Card, CardOperation
@@ -19,7 +19,7 @@ class CardNote(NamedTuple):
     operation: CardOperation | None = None
 
 
-Note: TypeAlias = "Order | Posting | Shift | CardNote | User"
+type Note = "Order | Posting | Shift | CardNote | User"
 
 _notes: ContextVar[list[Note] | None] = ContextVar("till_notes", default=None)
 

@@ -38,7 +38,7 @@ class Preset:
                 {"code": code, "name": name, "name_fr": name_fr, "rates": [{"percent": percent or given_percent or 0}]}
                 for code, name, name_fr, percent in self.taxes
             ],
-            "tax_classes": [{"name": name, "taxes": codes} for name, codes in (self.classes | {"zero": []}).items()],
+            "tax_classes": [{"name": name, "taxes": codes} for name, codes in dict(self.classes, zero=[]).items()],
             "default_tax_class": "standard",
         }
 

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import date, datetime
-from decimal import Decimal  # noqa: TC003 - `JsonValue` reads the annotations
+from decimal import Decimal
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
-from uuid import UUID  # noqa: TC003
+from uuid import UUID
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.quotes import USUAL_DAYS
-from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount  # noqa: TC001
+from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount
 from store_manager.services.shop import savings
 from store_manager.services.text import addresses, normalization, scale_labels
 

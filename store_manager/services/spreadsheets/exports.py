@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from typing import BinaryIO
 
-    from store_manager.services.requests.paging import Page, T
+    from store_manager.services.requests.paging import Page
     from store_manager.services.spreadsheets.writing import Value
 
 
@@ -40,7 +40,7 @@ def write(file: BinaryIO, what: str, *, is_workbook: bool) -> None:
                 writer.write(row[: len(columns)])
 
 
-def _read_all(find_page: Callable[..., Page[T]]) -> Iterator[T]:
+def _read_all[T](find_page: Callable[..., Page[T]]) -> Iterator[T]:
     cursor: str | None = None
     while True:
         page = find_page(limit=100, cursor=cursor)

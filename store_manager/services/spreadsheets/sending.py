@@ -152,7 +152,7 @@ class Sender:
                     end, left = time.monotonic() + PATIENCE_S, unknown
                 if time.monotonic() > end or not unknown:
                     return batch
-            except (DatabaseUnavailable, OutcomeUnknown, KeyInUse):
+            except DatabaseUnavailable, OutcomeUnknown, KeyInUse:
                 if time.monotonic() > end:
                     raise
             time.sleep(PAUSE_S)
@@ -178,7 +178,7 @@ def undo(batch_id: UUID) -> Batch:
     while True:
         try:
             return runs.undo(batch_id)
-        except (DatabaseUnavailable, OutcomeUnknown):
+        except DatabaseUnavailable, OutcomeUnknown:
             if time.monotonic() > end:
                 raise
         time.sleep(PAUSE_S)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from string import ascii_uppercase
 from tempfile import SpooledTemporaryFile
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Self, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 import orjson
 
@@ -61,10 +61,8 @@ SOURCES = {
 }
 """The field of the column that gives a value of a line, where their names differ."""
 
-T = TypeVar("T")
 
-
-class Spool(Generic[T]):
+class Spool[T]:
     """A list in a temporary file. Add all items before reading any."""
 
     def __init__(self) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager.models.stocks import Action, MovementColumns, MovementReason, OperationState
@@ -19,8 +19,6 @@ UNDO_NOTE = "Taken back: "
 """The reason of a movement that undoes another one, and how its note begins."""
 
 SETTLING = (MovementReason.ALREADY_SOLD, MovementReason.SETTLED)
-
-MovementT = TypeVar("MovementT", bound=MovementColumns)
 
 
 class Flow(StrEnum):
@@ -62,7 +60,7 @@ def undo_id_of(movement_id: UUID) -> UUID:
     return uuid5(movement_id, UNDO_REASON)
 
 
-def without_undone(movements: Sequence[MovementT]) -> list[MovementT]:
+def without_undone[MovementT: MovementColumns](movements: Sequence[MovementT]) -> list[MovementT]:
     """Return the movements without the pairs of a movement and its undo."""
     movement_ids = {movement.movement_id for movement in movements}
     undone_ids = {movement_id for movement_id in movement_ids if undo_id_of(movement_id) in movement_ids}

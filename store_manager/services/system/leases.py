@@ -60,7 +60,7 @@ def take_over(name: str, holder: UUID, term_s: int) -> bool:
 def _acquire(name: str, holder: UUID) -> bool:
     try:
         return lease_rows.acquire(name, holder, TERM_S)
-    except (DatabaseUnavailable, OutcomeUnknown):
+    except DatabaseUnavailable, OutcomeUnknown:
         return True
 
 

@@ -101,5 +101,5 @@ def find(settings: Settings) -> Machines | None:
     """Return the machines, or None for a store that `setup` did not prepare."""
     with suppress(OSError, ValueError):
         values = machine_files.MACHINE_STATES.read()
-        return Machines(**values | {"members": [Machine(**one) for one in values["members"]]})
+        return Machines(**{**values, "members": [Machine(**one) for one in values["members"]]})
     return Machines() if settings.store_address else None

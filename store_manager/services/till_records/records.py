@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import date, datetime
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 import orjson
@@ -30,8 +30,6 @@ if TYPE_CHECKING:
 
     from store_manager.models.base import StoreModel
     from store_manager.services.requests.till_notes import Note
-
-RowT = TypeVar("RowT", bound="StoreModel")
 
 
 @dataclass(frozen=True)
@@ -82,7 +80,8 @@ class Record:
         if "card" in rows:
             rows["card"] = rows["card"].as_own_model()
         if head := content.get("order"):
-            rows["order"] = Order(tuple(_read_row(OrderRow, head | line) for line in ({}, *content["lines"])))
+            lines: list[dict[str, Any]] = [{}, *content["lines"]]
+            rows["order"] = Order(tuple(_read_row(OrderRow, head | line) for line in lines))
         postings = [_read_row(Posting, one) for one in content["postings"]]
         return cls(datetime.fromisoformat(content["at"]), postings, **rows)
 
@@ -112,7 +111,7 @@ def _to_json(value: object) -> object:
     return dict(value.items()) if isinstance(value, Mapping | UserType) else str(value)
 
 
-def _read_row(model: type[RowT], values: dict[str, Any]) -> RowT:
+def _read_row[RowT: "StoreModel"](model: type[RowT], values: dict[str, Any]) -> RowT:
     """Return a row without the columns that only another release knows."""
     return model(**{name: _read(model.column(name), values[name]) for name in model.columns_except() if name in values})
 

@@ -50,5 +50,5 @@ def unseal(text: str) -> bytes | None:
     try:
         sealed = base64.urlsafe_b64decode(text)
         return zlib.decompress(cipher.decrypt(sealed[:NONCE_BYTES], sealed[NONCE_BYTES:], None))
-    except (InvalidTag, ValueError):
+    except InvalidTag, ValueError:
         return None

@@ -23,10 +23,13 @@ from store_manager.services.requests.idempotency_keys import IdempotencyKey, key
 from store_manager.services.unique_values import locks, lookups
 
 if TYPE_CHECKING:
-    from store_manager.services.unique_values.resources import RowT, UniqueResource
+    from store_manager.models.base import UniqueModel
+    from store_manager.services.unique_values.resources import UniqueResource
 
 
-def create(resource: UniqueResource[RowT], values: dict[str, Any], key: IdempotencyKey | None) -> RowT:
+def create[RowT: UniqueModel](
+    resource: UniqueResource[RowT], values: dict[str, Any], key: IdempotencyKey | None
+) -> RowT:
     """Create a resource, or return what the first call with this idempotency key created.
 
     Raises the `error` of a unique column; with a key also `KeyReused`, `KeyInUse` and `KeySpent`.
@@ -40,13 +43,15 @@ def create(resource: UniqueResource[RowT], values: dict[str, Any], key: Idempote
     return _claim_and_finish(resource, draft)
 
 
-def _find_first_call(resource: UniqueResource[RowT], key: IdempotencyKey) -> RowT | None:
+def _find_first_call[RowT: UniqueModel](resource: UniqueResource[RowT], key: IdempotencyKey) -> RowT | None:
     """Return the row that an earlier request with this key has written, in any state."""
     key.recall(lambda former_id: resource.rows.find(former_id, serial=True) is not None)
     return None if key.is_fresh else resource.rows.find(key.resource_id, serial=True)
 
 
-def _resume_first_call(resource: UniqueResource[RowT], row: RowT, values: dict[str, Any], key: IdempotencyKey) -> RowT:
+def _resume_first_call[RowT: UniqueModel](
+    resource: UniqueResource[RowT], row: RowT, values: dict[str, Any], key: IdempotencyKey
+) -> RowT:
     """Return the outcome of a key's first call; finish that call if it has been unfinished for too long."""
     key.require_same_request(row.request_digest)
     if row.state == ResourceState.DRAFT:
@@ -63,7 +68,7 @@ def _resume_first_call(resource: UniqueResource[RowT], row: RowT, values: dict[s
     return row
 
 
-def _find_taken(resource: UniqueResource[RowT], wanted: RowT) -> Conflict | None:
+def _find_taken[RowT: UniqueModel](resource: UniqueResource[RowT], wanted: RowT) -> Conflict | None:
     """Return the error for the first of these values that another row has, or None."""
     for key in resource.possible_claims_of(wanted):
         holder_id = locks.find_holder(resource, key)
@@ -72,20 +77,20 @@ def _find_taken(resource: UniqueResource[RowT], wanted: RowT) -> Conflict | None
     return None
 
 
-def _claim_and_finish(resource: UniqueResource[RowT], draft: RowT) -> RowT:
+def _claim_and_finish[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT) -> RowT:
     resource.locate(draft)
     locks.claim_or_refuse(resource, draft)
     return require_created(resource.finish(draft))
 
 
-def require_created(row: RowT) -> RowT:
+def require_created[RowT: UniqueModel](row: RowT) -> RowT:
     """Return a row that was finished. Raises `Contended` if another request has refused its draft."""
     if row.state == ResourceState.REFUSED:
         raise Contended("The creation took too long and was abandoned; nothing was created.")
     return row
 
 
-def abandon(resource: UniqueResource[RowT], resource_id: UUID) -> RowT | None:
+def abandon[RowT: UniqueModel](resource: UniqueResource[RowT], resource_id: UUID) -> RowT | None:
     """Refuse a draft that lacks its last claim, so that nobody finishes it later. Return the row if it is active."""
     row = resource.rows.find(resource_id, serial=True)
     if row is None or row.state == ResourceState.ACTIVE:

@@ -27,16 +27,17 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from uuid import UUID
 
+    from store_manager.models.base import UniqueModel
     from store_manager.services.unique_values.columns import ClaimKey
-    from store_manager.services.unique_values.resources import RowT, UniqueResource
+    from store_manager.services.unique_values.resources import UniqueResource
 
 
-def claim(resource: UniqueResource[RowT], key: ClaimKey, holder_id: UUID) -> UUID:
+def claim[RowT: UniqueModel](resource: UniqueResource[RowT], key: ClaimKey, holder_id: UUID) -> UUID:
     """Claim a value for a holder whose row already wants it; return the id of the row that has the claim now."""
     return claims.acquire(*key, holder_id, partial(_resolve_holder, resource, key))
 
 
-def _resolve_holder(resource: UniqueResource[RowT], key: ClaimKey, holder_id: UUID) -> bool:
+def _resolve_holder[RowT: UniqueModel](resource: UniqueResource[RowT], key: ClaimKey, holder_id: UUID) -> bool:
     """Finish or withdraw what the holder of a claim has begun; return whether the holder keeps the value."""
     while True:  # again if another request changes the holder first
         holder = resource.rows.find(holder_id, serial=True)
@@ -51,7 +52,7 @@ def _resolve_holder(resource: UniqueResource[RowT], key: ClaimKey, holder_id: UU
             return True
 
 
-def find_holder(resource: UniqueResource[RowT], key: ClaimKey) -> UUID | None:
+def find_holder[RowT: UniqueModel](resource: UniqueResource[RowT], key: ClaimKey) -> UUID | None:
     """Return the id of the row that has a value or may still get it, or None. A draft is completed first."""
     found = claim_rows.find(*key)
     if found is None:
@@ -64,26 +65,28 @@ def find_holder(resource: UniqueResource[RowT], key: ClaimKey) -> UUID | None:
     return resource.id_of(holder)
 
 
-def find_held(resource: UniqueResource[RowT], row: RowT, keys: Iterable[ClaimKey | None]) -> list[Claim]:
+def find_held[RowT: UniqueModel](
+    resource: UniqueResource[RowT], row: RowT, keys: Iterable[ClaimKey | None]
+) -> list[Claim]:
     """Return those of these claims that a row has."""
     held = [claims.find_held(*key, resource.id_of(row)) for key in keys if key is not None]
     return [found for found in held if found is not None]
 
 
-def has_claims(resource: UniqueResource[RowT], draft: RowT) -> bool:
+def has_claims[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT) -> bool:
     """Tell whether a draft has its last claim, and with it all that it needs. It may need none."""
     needed = list(resource.claims_of(draft))
     return not needed or claims.find_held(*needed[-1], resource.id_of(draft)) is not None
 
 
-def claim_or_refuse(resource: UniqueResource[RowT], draft: RowT) -> None:
+def claim_or_refuse[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT) -> None:
     """Claim the values of a stored draft. If another row has one, refuse the draft and raise that `error`."""
     taken = _find_typed_claim_taken(resource, draft) or _claim_all(resource, draft)
     if taken is not None and refuse(resource, draft):
         raise taken
 
 
-def _find_typed_claim_taken(resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:
+def _find_typed_claim_taken[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:
     """Return the error for a text that another row has by its typed claim. An old twin may have no other claim."""
     for key in resource.typed_claims_of(draft).keys() - resource.claims_of(draft).keys():
         found = claim_rows.find(*key)
@@ -93,7 +96,7 @@ def _find_typed_claim_taken(resource: UniqueResource[RowT], draft: RowT) -> Conf
     return None
 
 
-def _claim_all(resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:
+def _claim_all[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:
     """Claim the values of a draft, in order; return the error for the first one that belongs to another row."""
     for key in resource.claims_of(draft):
         holder_id = claim(resource, key, resource.id_of(draft))
@@ -102,7 +105,7 @@ def _claim_all(resource: UniqueResource[RowT], draft: RowT) -> Conflict | None:
     return None
 
 
-def refuse(resource: UniqueResource[RowT], draft: RowT) -> bool:
+def refuse[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT) -> bool:
     """Refuse a draft, and release what it has claimed; return False if the draft was finished meanwhile."""
     all_but_last = list(resource.claims_of(draft))[:-1]
     held = find_held(resource, draft, all_but_last)
@@ -114,7 +117,7 @@ def refuse(resource: UniqueResource[RowT], draft: RowT) -> bool:
     return True
 
 
-def _complete_draft(resource: UniqueResource[RowT], draft: RowT, found_by: ClaimKey) -> bool:
+def _complete_draft[RowT: UniqueModel](resource: UniqueResource[RowT], draft: RowT, found_by: ClaimKey) -> bool:
     """Finish a draft that was found by one of its claims; return False if another row has one of its values."""
     last_claim = list(resource.claims_of(draft))[-1]
     is_committed = found_by == last_claim or has_claims(resource, draft)
@@ -125,7 +128,7 @@ def _complete_draft(resource: UniqueResource[RowT], draft: RowT, found_by: Claim
     return bool(resource.finish(draft).state == ResourceState.ACTIVE)
 
 
-def finish_change(resource: UniqueResource[RowT], row: RowT) -> bool:
+def finish_change[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT) -> bool:
     """Replace a unique value by the pending one, which is claimed; return False if the row has changed."""
     column = resource.changeable
     held = find_held(resource, row, [column.key_in(row)])
@@ -141,5 +144,5 @@ def release_all(held: Iterable[Claim]) -> None:
     try:
         for found in held:
             claims.release(found)
-    except (DatabaseUnavailable, OutcomeUnknown):
+    except DatabaseUnavailable, OutcomeUnknown:
         return  # the next row with this value takes over a dead claim

@@ -15,10 +15,11 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.errors import Conflict
-    from store_manager.services.unique_values.resources import RowT, UniqueResource
+    from store_manager.models.base import UniqueModel
+    from store_manager.services.unique_values.resources import UniqueResource
 
 
-def find(resource: UniqueResource[RowT], resource_id: UUID) -> RowT | None:
+def find[RowT: UniqueModel](resource: UniqueResource[RowT], resource_id: UUID) -> RowT | None:
     """Return an active row, or None."""
     row = resource.rows.find(resource_id)
     if row is None:
@@ -28,7 +29,7 @@ def find(resource: UniqueResource[RowT], resource_id: UUID) -> RowT | None:
     return row if row.state == ResourceState.ACTIVE else None
 
 
-def get(resource: UniqueResource[RowT], resource_id: UUID) -> RowT:
+def get[RowT: UniqueModel](resource: UniqueResource[RowT], resource_id: UUID) -> RowT:
     """Return an active row. Raises the resource's `not_found_error`."""
     row = find(resource, resource_id)
     if row is None:
@@ -36,7 +37,7 @@ def get(resource: UniqueResource[RowT], resource_id: UUID) -> RowT:
     return row
 
 
-def find_many(resource: UniqueResource[RowT], resource_ids: Iterable[UUID]) -> dict[UUID, RowT]:
+def find_many[RowT: UniqueModel](resource: UniqueResource[RowT], resource_ids: Iterable[UUID]) -> dict[UUID, RowT]:
     """Return those of these rows that are active, by id."""
     active = {}
     for resource_id, row in resource.rows.find_many(resource_ids).items():
@@ -47,7 +48,7 @@ def find_many(resource: UniqueResource[RowT], resource_ids: Iterable[UUID]) -> d
     return active
 
 
-def find_by(resource: UniqueResource[RowT], *keys: ClaimKey) -> list[RowT]:
+def find_by[RowT: UniqueModel](resource: UniqueResource[RowT], *keys: ClaimKey) -> list[RowT]:
     """Return the active rows that have one of these values, which are of one kind, in the order of the values."""
     # Not at SERIAL: no write depends on these claims, and the search goes on while nodes are down.
     found = claim_rows.find_many(keys[0].kind, [key.value for key in keys])
@@ -56,7 +57,7 @@ def find_by(resource: UniqueResource[RowT], *keys: ClaimKey) -> list[RowT]:
     return [row for row in holders if row is not None and not resource.possible_claims_of(row).keys().isdisjoint(keys)]
 
 
-def find_each(resource: UniqueResource[RowT], wanted: list[list[ClaimKey]]) -> list[RowT | None]:
+def find_each[RowT: UniqueModel](resource: UniqueResource[RowT], wanted: list[list[ClaimKey]]) -> list[RowT | None]:
     """Return one result for each of these lists: the active row that has one of its values, or None.
 
     If several rows do, the earlier value decides.
@@ -85,7 +86,7 @@ def _find_holder_ids(keys: Iterable[ClaimKey]) -> dict[ClaimKey, UUID]:
     }
 
 
-def find_taken(resource: UniqueResource[RowT], wanted: list[RowT]) -> list[Conflict | None]:
+def find_taken[RowT: UniqueModel](resource: UniqueResource[RowT], wanted: list[RowT]) -> list[Conflict | None]:
     """Return for each of these rows the error for its first value that another active row has, or None."""
     numbered_keys = [(number, key) for number, row in enumerate(wanted) for key in resource.possible_claims_of(row)]
     holders = find_each(resource, [[key] for _, key in numbered_keys])

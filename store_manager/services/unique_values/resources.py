@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol, cast
 from uuid import UUID, uuid4
 
 from store_manager import clocks
@@ -38,10 +38,8 @@ if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.services.unique_values.columns import UniqueColumn
 
-RowT = TypeVar("RowT", bound=UniqueModel)
 
-
-class Rows(Protocol[RowT]):
+class Rows[RowT: UniqueModel](Protocol):
     """The functions that the DAO of products, or of users, offers."""
 
     def find(self, key: UUID, /, *, serial: bool = False) -> RowT | None:
@@ -57,7 +55,7 @@ class Rows(Protocol[RowT]):
         """Change a row if it still has the version that was read; return whether it had."""
 
 
-def declare_indexed(model: type[RowT], rows: Rows[RowT]) -> IndexedResource[RowT]:
+def declare_indexed[RowT: UniqueModel](model: type[RowT], rows: Rows[RowT]) -> IndexedResource[RowT]:
     """Return the object on which a resource declares its indexes. A draft is listed before it becomes active."""
     return IndexedResource(
         model.__table_name__,
@@ -69,7 +67,7 @@ def declare_indexed(model: type[RowT], rows: Rows[RowT]) -> IndexedResource[RowT
     )
 
 
-class UniqueResource(ABC, Generic[RowT]):
+class UniqueResource[RowT: UniqueModel](ABC):
     """The rows of one table, each of which has the claims of its unique values."""
 
     noun: str
@@ -100,7 +98,7 @@ class UniqueResource(ABC, Generic[RowT]):
     def not_found_error(self, resource_id: UUID) -> NotFound:
         """Return the error for an id without an active row."""
 
-    def check_change(self, _row: RowT, _changes: dict[str, Any], /) -> None:
+    def check_change(self, _row: RowT, _changes: dict[str, Any], /) -> None:  # noqa: B027 - most have no such rule
         """Raise an error if a row must not have these changes."""
 
     def needs_several_claims(self, _row: RowT, _changes: dict[str, Any], /) -> bool:

@@ -22,11 +22,14 @@ from store_manager.services.unique_values import locks, lookups, several_claims
 if TYPE_CHECKING:
     from uuid import UUID
 
+    from store_manager.models.base import UniqueModel
     from store_manager.services.unique_values.columns import ClaimKey
-    from store_manager.services.unique_values.resources import RowT, UniqueResource
+    from store_manager.services.unique_values.resources import UniqueResource
 
 
-def change(resource: UniqueResource[RowT], resource_id: UUID, changes: dict[str, Any], version: int | None) -> RowT:
+def change[RowT: UniqueModel](
+    resource: UniqueResource[RowT], resource_id: UUID, changes: dict[str, Any], version: int | None
+) -> RowT:
     """Change an active row if it still has this version; None accepts any.
 
     Raises the resource's `not_found_error`, `VersionStale`, and the `error` of a unique column.
@@ -41,7 +44,7 @@ def change(resource: UniqueResource[RowT], resource_id: UUID, changes: dict[str,
     raise Contended(f"Other requests keep changing this {resource.noun}; nothing was changed.")
 
 
-def _try_change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
+def _try_change[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
     """Change a row; return False if it was changed meanwhile."""
     if resource.needs_several_claims(row, changes):
         return several_claims.change(resource, row, changes)
@@ -60,7 +63,9 @@ def _try_change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, An
     return is_changed
 
 
-def _change_unique_value(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any], new: ClaimKey) -> bool:
+def _change_unique_value[RowT: UniqueModel](
+    resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any], new: ClaimKey
+) -> bool:
     """Change a row with a new unique value; return False if the row was changed meanwhile."""
     column = resource.changeable
     holder_id = locks.find_holder(resource, new)
@@ -71,7 +76,9 @@ def _change_unique_value(resource: UniqueResource[RowT], row: RowT, changes: dic
     return _claim_pending(resource, row, changes, new)
 
 
-def _claim_pending(resource: UniqueResource[RowT], before: RowT, changes: dict[str, Any], new: ClaimKey) -> bool:
+def _claim_pending[RowT: UniqueModel](
+    resource: UniqueResource[RowT], before: RowT, changes: dict[str, Any], new: ClaimKey
+) -> bool:
     """Claim a pending value and replace the old one; return False if the value is no longer pending."""
     column = resource.changeable
     resource_id = resource.id_of(before)
@@ -96,11 +103,11 @@ def _claim_pending(resource: UniqueResource[RowT], before: RowT, changes: dict[s
     raise Contended(f"Other requests keep changing this {resource.noun}.")
 
 
-def _drop_pending(resource: UniqueResource[RowT], row: RowT) -> bool:
+def _drop_pending[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT) -> bool:
     return resource.rows.change(row, {resource.changeable.pending: None})
 
 
-def _replace_value(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
+def _replace_value[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
     """Do step 3, with the other changes; return False if the row was changed meanwhile."""
     no_longer_needed = resource.claims_of(row).keys() - resource.claims_of(row.replace(**changes))
     held = locks.find_held(resource, row, no_longer_needed)
@@ -110,7 +117,7 @@ def _replace_value(resource: UniqueResource[RowT], row: RowT, changes: dict[str,
     return is_changed
 
 
-def end(resource: UniqueResource[RowT], resource_id: UUID, version: int | None) -> None:
+def end[RowT: UniqueModel](resource: UniqueResource[RowT], resource_id: UUID, version: int | None) -> None:
     """End an active row: callers no longer see it, and its unique values are free again.
 
     Raises the resource's `not_found_error`, and `VersionStale`.

@@ -16,10 +16,11 @@ from store_manager.services.unique_values import locks
 from store_manager.services.unique_values.columns import ClaimKey
 
 if TYPE_CHECKING:
-    from store_manager.services.unique_values.resources import RowT, UniqueResource
+    from store_manager.models.base import UniqueModel
+    from store_manager.services.unique_values.resources import UniqueResource
 
 
-def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
+def change[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
     """Change a row; return False if it was changed meanwhile. Raises the `error` of a value that another row has."""
     row_id, after = resource.id_of(row), row.replace(**changes)
     had, needed = ({} if one.state == resource.ended else resource.possible_claims_of(one) for one in (row, after))
@@ -50,13 +51,13 @@ def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -
     return is_changed
 
 
-def _list_respelled(resource: UniqueResource[RowT], before: RowT, after: RowT) -> list[ClaimKey]:
+def _list_respelled[RowT: UniqueModel](resource: UniqueResource[RowT], before: RowT, after: RowT) -> list[ClaimKey]:
     """Return the normalized claims of the texts whose typed claim changes."""
     former = resource.typed_claims_of(before)
     return [column.key_of(key.value) for key, column in resource.typed_claims_of(after).items() if key not in former]
 
 
-def _release_unwanted(resource: UniqueResource[RowT], row: RowT, keys: list[ClaimKey]) -> None:
+def _release_unwanted[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT, keys: list[ClaimKey]) -> None:
     # The claims are read before the row: one that is requested again meanwhile gets a new id, and stays.
     if held := locks.find_held(resource, row, keys):
         present = resource.read(resource.id_of(row))

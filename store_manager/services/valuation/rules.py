@@ -18,7 +18,7 @@ from datetime import date, datetime, timedelta
 from enum import StrEnum
 from itertools import chain
 from operator import attrgetter, itemgetter
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -92,7 +92,7 @@ class Facts(NamedTuple):
     set_up_days: Mapping[str, date] = {}
 
 
-Totals: TypeAlias = dict[tuple[Place, Figure], tuple[int, int]]
+type Totals = dict[tuple[Place, Figure], tuple[int, int]]
 """Units and their value."""
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import http.client
 import json
 import os
+import resource
 import signal
 import socket
 import ssl
@@ -54,7 +55,7 @@ def get(port: int, path: str, timeout_s: float = PATIENCE_S, *, key: str = "") -
             return response.status, json.loads(response.read())
     except urllib.error.HTTPError as error:
         return error.code, json.loads(error.read())
-    except (OSError, http.client.HTTPException):
+    except OSError, http.client.HTTPException:
         return 0, None
 
 
@@ -195,6 +196,18 @@ def test_clients_that_send_half_a_body_keep_nobody_out(lonely: tuple[subprocess.
             caller.sendall(head.encode() + b"{")
         assert [get(port, "/livez", timeout_s=10)[0] for _ in range(8)] == [200] * 8
         assert get(port, "/products", timeout_s=10)[0] == 503
+
+
+def test_more_idle_connections_than_the_usual_limit_of_files_keep_nobody_out(without_database):
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with ExitStack() as stack:
+        stack.callback(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (1024, limits[1]))
+        _, port = stack.enter_context(service(without_database, http_workers=1))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (2048, limits[1]))
+        for _ in range(1100):
+            stack.enter_context(socket.create_connection((HOST, port)))
+        assert get(port, "/livez")[0] == 200
 
 
 def test_several_workers_count_their_requests_together(lonely: tuple[subprocess.Popen[bytes], int]) -> None:

@@ -33,7 +33,7 @@ def shop(app):
 @pytest.mark.parametrize("operation", LISTS)
 def test_every_table_that_is_cut_links_to_its_next_row(shop, monkeypatch, operation):
     shops = (shop.enter_context(Shop(shop.client)) for _ in CASES[operation])  # two cases may use the same names
-    calls = chain.from_iterable(map(prepare, CASES[operation], shops))
+    calls = chain.from_iterable(map(prepare, CASES[operation], shops, strict=False))
     url = next(call.url for call in calls if "?cursor" in call.vary)
     monkeypatch.setattr(csv, "MAX_PAGES", 1)
     expected = rows_of(shop.client.get(url, headers=CSV))

@@ -19,11 +19,13 @@ SETTINGS = ("port", "keyspace", "replication_factor", "read_timeout_s", "write_t
 
 
 def check_out(release, folder):
-    """Put the files of a release into a folder, with today's libraries for the pages."""
+    """Put the files of a release into a folder. It fetches only those libraries that differ from today's."""
     archive = subprocess.run(["git", "archive", COMMITS[release]], cwd=ROOT, capture_output=True, check=True).stdout
     folder.mkdir(exist_ok=True)
     subprocess.run(["tar", "-x"], cwd=folder, input=archive, check=True)
     shutil.copytree(ROOT / VENDOR, folder / VENDOR, dirs_exist_ok=True)
+    if (folder / "store_manager/vendor.py").exists():
+        subprocess.run([sys.executable, "-m", "store_manager.vendor"], cwd=folder, check=True)
 
 
 def environment_of(settings):

@@ -6,6 +6,7 @@ The host has no internet. So this machine downloads everything once, and keeps i
 import hashlib
 import io
 import os
+import runpy
 import shutil
 import subprocess
 import sys
@@ -14,12 +15,16 @@ import urllib.request
 from pathlib import Path
 
 from store_manager import vendor
+from tests.support.hosting import guest_python
 from tests.support.hosting.cluster_commands import ROOT
 from tests.support.hosting.locked_jars import fetch_jars_of
 
 CACHE = Path("/var/cache/store-manager-test-host")
 PACKAGES = ("systemd", "systemd-sysv", "dbus", "sudo", "ca-certificates", "git", "make", "python3-venv")
 """A server's minimum, and those of the manual's packages that the store itself needs."""
+
+DEBIANS_PYTHON = "3.11"
+"""The one on which releases up to 1.5.0 run there."""
 
 ORIGIN, DOWNLOADS = "/srv/store-manager", "/srv/downloads"
 
@@ -36,6 +41,7 @@ CONFIGURATION = {
 def install(root):
     """Fill a new folder with a Debian that has the user `owner`, who may use sudo."""
     subprocess.run(["cp", "--archive", _provide_debian(), root], check=True)
+    guest_python.install(root)
     for name, text in CONFIGURATION.items():
         (root / name).write_text(text)
     (root / "etc/machine-id").write_text(f"{os.urandom(16).hex()}\n")
@@ -56,8 +62,9 @@ def publish(root, commit=None):
                 (origin / name).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(ROOT / name, origin / name, follow_symlinks=False)
     downloads = root / DOWNLOADS.lstrip("/")
-    shutil.copytree(_provide_wheels(origin / "requirements-run.lock"), downloads / "wheels", dirs_exist_ok=True)
-    shutil.copytree(_provide_npm_archives(), downloads / "npm", dirs_exist_ok=True)
+    python = guest_python.VERSION if (origin / ".python-version").exists() else DEBIANS_PYTHON
+    shutil.copytree(_provide_wheels(origin / "requirements-run.lock", python), downloads / "wheels", dirs_exist_ok=True)
+    shutil.copytree(_provide_npm_archives(origin), downloads / "npm", dirs_exist_ok=True)
     (downloads / "jars").mkdir(exist_ok=True)
     for jar in fetch_jars_of(origin):
         shutil.copyfile(jar, downloads / "jars" / jar.name)
@@ -82,15 +89,15 @@ def _provide_debian():
     return _provide(CACHE / "debian", command)
 
 
-def _provide_wheels(lock):
+def _provide_wheels(lock, python):
     digest = hashlib.sha256(lock.read_bytes()).hexdigest()[:12]
-    for_debian = ["--python-version=3.11", "--no-deps", "--require-hashes", "--requirement", lock]
+    for_debian = [f"--python-version={python}", "--no-deps", "--require-hashes", "--requirement", lock]
     command = [sys.executable, "-m", "pip", "download", "--quiet", *for_debian, "--dest"]
-    return _provide(CACHE / f"wheels-{digest}", command)
+    return _provide(CACHE / f"wheels-{python}-{digest}", command)
 
 
-def _provide_npm_archives():
-    for package in vendor.PACKAGES:
+def _provide_npm_archives(checkout):
+    for package in runpy.run_path(checkout / "store_manager/vendor.py")["PACKAGES"]:
         path = CACHE / "npm" / package.archive
         if not path.exists():
             path.parent.mkdir(parents=True, exist_ok=True)

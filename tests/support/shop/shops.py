@@ -7,7 +7,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
 
     from store_manager.models import Product, User
 
-T = TypeVar("T")
 
 CURRENCY = "CAD"
 PATIENCE_S = 30.0
@@ -59,7 +58,7 @@ def drain(monkeypatch: pytest.MonkeyPatch, product_id: UUID) -> None:
             balances.adjust(product_id, balances.Adjustment(delta=1, reason="RECEIVED"))
 
 
-def at_once(times: int, act: Callable[[int], T], *, patience_s: float = PATIENCE_S) -> list[T | StoreError]:
+def at_once[T](times: int, act: Callable[[int], T], *, patience_s: float = PATIENCE_S) -> list[T | StoreError]:
     """Act many times at the same moment; return each result, or the store's error."""
 
     def one(number: int) -> T | StoreError:

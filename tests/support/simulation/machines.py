@@ -38,7 +38,7 @@ class Broken(AssertionError):
 class Node:
     """Rows and deletions are the bits of two numbers. `ring` has (serial, is removed, node) by token."""
 
-    machine: "Machine"
+    machine: Machine
     member: Member
     ring: dict = field(default_factory=dict)
     factor: int = 1

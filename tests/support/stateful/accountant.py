@@ -56,7 +56,7 @@ class Event:
     revenue: int = 0
     cost: Fraction | None = None
     """Of one unit, as it was last corrected."""
-    cause: "Event | None" = None
+    cause: Event | None = None
     """The sale of a return, or the dispatch of an arrival."""
     is_undone: bool = False
 

@@ -105,7 +105,7 @@ class Clerk:
         self.staff, self.till, self.random, self.used = staff, till, random, used
         self.orders, self.notes, self.old_approvals, self.trail = {}, set(), [], []
         ended_sale = {"sale_price": "1.00", "sale_until": ago(hours=1)}
-        self.prices = dict(map(self.add_product, ("0.35", "19.99", "50.00"), ({}, {}, ended_sale)))
+        self.prices = dict(map(self.add_product, ("0.35", "19.99", "50.00"), ({}, {}, ended_sale), strict=False))
         self.cheap, self.promoted, self.dear = self.prices
         pack = {"sku": uuid4().hex, "name": "Three pens", "price": "1.05", "pack_of": self.cheap, "pack_units": 3}
         self.for_sale = self.prices | {self.as_owner("POST", "/products", pack)["product_id"]: cents(pack["price"])}

@@ -29,7 +29,7 @@ def store(monkeypatch):
 
 
 def place(store, *quantities):
-    items = list(map(Item, store.products, quantities))
+    items = list(map(Item, store.products, quantities, strict=False))
     return placing.place(Basket(items, "CAD"), IdempotencyKey(ORDER_ID, "digest", lease=timedelta(0)))
 
 

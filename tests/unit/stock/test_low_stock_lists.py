@@ -60,7 +60,9 @@ def test_the_stock_of_a_product_without_its_time_changes_as_any_other() -> None:
 def test_the_report_removes_a_retired_product_but_none_that_is_being_created(monkeypatch: pytest.MonkeyPatch) -> None:
     found = {
         one.product_id: one
-        for one in map(make_product, (3, 2, 1), (ResourceState.ACTIVE, ResourceState.DRAFT, ResourceState.RETIRED))
+        for one in map(
+            make_product, (3, 2, 1), (ResourceState.ACTIVE, ResourceState.DRAFT, ResourceState.RETIRED), strict=False
+        )
     }
     removed: list[UUID] = []
 

@@ -3,15 +3,14 @@
 import datetime as dt
 import decimal
 import uuid
-from typing import Any, Generic, TypeAlias, overload
+from typing import Any, Generic, TypeAlias, TypeVar, overload
 
 from cassandra import util
-from typing_extensions import TypeVar
 
 _T = TypeVar("_T", default=Any)
 _U = TypeVar("_U", default=Any)
 
-BaseValueManager: TypeAlias = Any
+type BaseValueManager = Any
 
 def resolve_udts(col_def: Column, out_list: list[Any]) -> None: ...
 

@@ -1,10 +1,13 @@
 """The columns of the store's exports. An import recognises them, and asks for no confirmation."""
 
 import re
-from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.layout.headers import original_headers
 from store_manager.services.spreadsheets.layout.kinds import BUYING_FIELDS, PACK_FIELDS
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
 
 COLUMNS: dict[str, tuple[str, ...]] = {
     "products": (

@@ -4,9 +4,9 @@ import re
 from contextlib import suppress
 from dataclasses import replace
 from decimal import ROUND_DOWN, Decimal
+from typing import TYPE_CHECKING
 
 from store_manager.models.locations import MAIN
-from store_manager.models.products import Product
 from store_manager.models.stocks import MovementReason
 from store_manager.money import minor_unit, round_to_step
 from store_manager.services.batches.purchase_lines import COST_STEP
@@ -20,6 +20,9 @@ from store_manager.services.spreadsheets.readers.matching import COST_FIELDS, PR
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.sums import Sums
 from store_manager.services.text.normalization import normalize_code
+
+if TYPE_CHECKING:
+    from store_manager.models.products import Product
 
 ALL_PERCENT = 100
 

@@ -1,6 +1,5 @@
 """Reads units on hand. A file may have a column for each location, or a row for each location or shelf."""
 
-from collections.abc import Iterator
 from contextlib import closing
 from decimal import Decimal
 from typing import TYPE_CHECKING
@@ -19,6 +18,8 @@ from store_manager.services.spreadsheets.readers.skus import product_key_of
 from store_manager.services.spreadsheets.sheets import Line, Sheet, Spool
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from store_manager.models.products import Product
 
 Counts = dict[str, Decimal]

@@ -1,10 +1,9 @@
 """Turns the rows of a file of customers into lines."""
 
-from collections.abc import Iterator
 from datetime import datetime
 from decimal import Decimal
 from functools import cached_property
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from store_manager.models.parties import DETAILS
 from store_manager.money import minor_unit
@@ -20,8 +19,12 @@ from store_manager.services.spreadsheets.layout.kinds import CUSTOMERS
 from store_manager.services.spreadsheets.layout.names import letter_of
 from store_manager.services.spreadsheets.readers.lines import LineReader
 from store_manager.services.spreadsheets.readers.rows import NO_VALUE, Row, Source
-from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.text.normalization import normalize_category, normalize_code
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.services.spreadsheets.sheets import Line, Sheet
 
 IMPORTED_EXEMPTION = "Imported as exempt"
 """The reason of an exemption for which the file has only a yes."""

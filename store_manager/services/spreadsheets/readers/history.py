@@ -3,13 +3,12 @@
 import hashlib
 import re
 from collections import Counter
-from collections.abc import Iterator
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
 from functools import lru_cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from store_manager.models.locations import MAIN, MAX_LOCATIONS
 from store_manager.money import ZERO, round_amount
@@ -24,6 +23,9 @@ from store_manager.services.spreadsheets.readers.sales.times import read_moment
 from store_manager.services.spreadsheets.readers.skus import make_sku, options_in
 from store_manager.services.spreadsheets.sheets import Line, Sheet, Spool, WrongCell
 from store_manager.services.text.normalization import normalize_code
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
 
 _PRODUCT = ("sku", "name", "id")
 _ONLY_VARIANT = frozenset({"regular", "regular price"})

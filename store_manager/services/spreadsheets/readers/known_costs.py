@@ -6,17 +6,21 @@ Invariant: for a role that may not see costs, no stored cost decides whether a r
 Otherwise a few files would reveal that cost. For such a role, a supplier's costs are compared with the selling price.
 """
 
-from collections.abc import Iterator
 from decimal import Decimal
 from itertools import islice
+from typing import TYPE_CHECKING
 
 from store_manager.models.batches import MAX_LINES
-from store_manager.models.products import Product
 from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.spreadsheets.faults import Fault, show_amount
-from store_manager.services.spreadsheets.options import Target
-from store_manager.services.spreadsheets.readers.rows import Row, Source
 from store_manager.services.spreadsheets.sheets import Item, ItemState, Named, Sheet
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.products import Product
+    from store_manager.services.spreadsheets.options import Target
+    from store_manager.services.spreadsheets.readers.rows import Row, Source
 
 FACTOR = 2
 """A cost is unusual from this multiple of the known one, and from this fraction of it."""

@@ -1,12 +1,11 @@
 """What all readers share to turn rows into lines, and the simplest of them: the reader of prices."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
 from dataclasses import replace
 from decimal import Decimal
 from functools import cached_property
+from typing import TYPE_CHECKING
 
-from store_manager.models.products import Product
 from store_manager.models.suppliers import MAX_CODE
 from store_manager.money import round_amount
 from store_manager.services.spreadsheets import numbers
@@ -20,8 +19,13 @@ from store_manager.services.spreadsheets.readers.locations import FileLocations
 from store_manager.services.spreadsheets.readers.matching import PRODUCT_FIELDS, Matcher
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.skus import Skus
-from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.text import normalization
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.products import Product
+    from store_manager.services.spreadsheets.sheets import Line, Sheet
 
 _NORMALIZERS = {"barcode": normalization.normalize_barcode, "email": normalization.normalize_email}
 

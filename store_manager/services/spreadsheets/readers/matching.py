@@ -5,13 +5,11 @@ products are a question. So is a code that may be the supplier's own, unless the
 """
 
 import re
-from collections.abc import Callable
 from decimal import Decimal
 from functools import cache, cached_property
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.models.products import Product
 from store_manager.models.suppliers import MAX_CODE, SupplierMatch
 from store_manager.services.catalogue import suppliers
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
@@ -25,6 +23,11 @@ from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.skus import Skus, make_sku, options_in
 from store_manager.services.spreadsheets.sheets import Named, NewMatch
 from store_manager.services.text.normalization import normalize_barcode, normalize_code
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from store_manager.models.products import Product
 
 PRODUCT_FIELDS = ("sku", "supplier_sku", "barcode", "handle", "id", "name")
 """A row can name its product by these fields."""

@@ -1,15 +1,13 @@
 """Turns the rows of a catalogue into lines: products with their variants, stock, cost and tax class."""
 
 import re
-from collections.abc import Iterator
 from decimal import Decimal
 from itertools import zip_longest
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import orjson
 
 from store_manager.models.locations import MAIN
-from store_manager.models.products import Product
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import is_empty, read_code
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
@@ -23,8 +21,13 @@ from store_manager.services.spreadsheets.readers.markup import plain_text
 from store_manager.services.spreadsheets.readers.repeats import Repeats
 from store_manager.services.spreadsheets.readers.rows import NO_VALUE, Row, Skip, Source
 from store_manager.services.spreadsheets.readers.skus import NO_OPTION
-from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.text import normalization
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.products import Product
+    from store_manager.services.spreadsheets.sheets import Line, Sheet
 
 _SHARED = ("name", "handle", "category", "description", "supplier", "tax_class", "active", "archived", "by_weight")
 """The fields that a variant takes from its parent, or from the first row of its product."""

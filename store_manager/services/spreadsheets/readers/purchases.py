@@ -1,11 +1,10 @@
 """Reads purchase orders, and deliveries against them. The rows of one order become one line."""
 
 import re
-from collections.abc import Iterator
 from datetime import datetime
 from decimal import Decimal
 from functools import cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from store_manager.models.consignments import MAX_LINES, ConsignmentStatus
 from store_manager.models.locations import MAIN
@@ -16,6 +15,9 @@ from store_manager.services.spreadsheets.readers.costs import SupplierReader, co
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet, WrongCell
 from store_manager.services.text.normalization import normalize_code
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
 
 _PARTLY, _CANCELLED = "partly", "cancelled"
 _STATUSES = {

@@ -1,9 +1,8 @@
 """One row while it is read: its values by field, and what is wrong with its cells."""
 
-from collections.abc import Iterator
 from decimal import Decimal
 from itertools import zip_longest
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import MAX_WORD, Cell, is_empty
@@ -12,9 +11,13 @@ from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import kinds
 from store_manager.services.spreadsheets.layout.fields import AMOUNT, COUNT, FLAG, TIME, list_fields
 from store_manager.services.spreadsheets.layout.names import letter_of
-from store_manager.services.spreadsheets.options import Hints, Target
-from store_manager.services.spreadsheets.readers.values import ValueReader
 from store_manager.services.spreadsheets.sheets import SOURCES, Item, Line, Sheet, WrongCell
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.services.spreadsheets.options import Hints, Target
+    from store_manager.services.spreadsheets.readers.values import ValueReader
 
 _ESSENTIAL = frozenset(
     {"", "sku", "id", "handle", "name", "price", "currency", "option", "unit", "price_per", "by_weight", "open_price"}
@@ -63,7 +66,7 @@ class Row:
         pairs = zip_longest(fields["new_count"], fields.get("on_hand", ()))
         self.filled["on_hand"] = [new if new in filled else old for new, old in pairs if {new, old} & filled]
 
-    def copy_aside(self) -> "Row":
+    def copy_aside(self) -> Row:
         """Return a scratch copy of the row. Reading from it adds no wrong cell or note to this row."""
         return Row(self._sheet, self._reader, self.number, self.cells)
 

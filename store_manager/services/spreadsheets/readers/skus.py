@@ -1,14 +1,17 @@
 """Gives each row a SKU. If the file has none that will do, one is made, and it is the same at each import."""
 
 import hashlib
+from typing import TYPE_CHECKING
 
 from store_manager.models.exposure import exposure_of
 from store_manager.models.products import Product
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
-from store_manager.services.spreadsheets.layout.columns import Layout
-from store_manager.services.spreadsheets.readers.rows import Row
 from store_manager.services.text import normalization
+
+if TYPE_CHECKING:
+    from store_manager.services.spreadsheets.layout.columns import Layout
+    from store_manager.services.spreadsheets.readers.rows import Row
 
 NO_OPTION = frozenset({"default title", "default"})
 """What programs call the only variant of a product."""

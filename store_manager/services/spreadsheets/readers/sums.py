@@ -3,12 +3,15 @@
 import re
 from collections import defaultdict
 from decimal import Decimal
+from typing import TYPE_CHECKING
 
 from store_manager.money import minor_unit
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import MAX_WORD
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
-from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
+
+if TYPE_CHECKING:
+    from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 
 _TOTAL = re.compile(r"\b((sub)?totals?|totaux|totale|totaal|\w*summe|gesamt\w*)\b")
 _COUNTS = ("received", "cases", "quantity")

@@ -3,9 +3,8 @@
 That is the offer of its present supplier, or else the cheapest.
 """
 
-from collections.abc import Iterator
 from decimal import Decimal
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from store_manager.services.batches.supplier_lines import DETAILS
 from store_manager.services.catalogue.suppliers import normalize_name
@@ -13,8 +12,12 @@ from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.readers import units
 from store_manager.services.spreadsheets.readers.costs import SupplierReader
 from store_manager.services.spreadsheets.readers.matching import PRODUCT_FIELDS
-from store_manager.services.spreadsheets.readers.rows import Row, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet, SkippedRow
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.services.spreadsheets.readers.rows import Row, Source
 
 
 class OfferReader(SupplierReader):

@@ -185,7 +185,7 @@ export async function callOnce(method, path, options = {}) {
  */
 export async function download(path, query, filename) {
   const parts = ["\ufeff"];
-  for (let address = url(path, query); address; ) {
+  for (let address = url(path, query); address;) {
     const response = await send("GET", path, address, { headers: { Accept: "text/csv" }, timeoutMs: 60000 });
     const text = await response.text().catch(() => Promise.reject(new Unanswered()));
     parts.push(parts.length === 1 ? text : text.slice(text.indexOf("\n") + 1));

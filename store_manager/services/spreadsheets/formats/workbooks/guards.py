@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import warnings
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.tables import MAX_HEADER_ROW
@@ -28,10 +28,8 @@ _CHUNK = 1 << 20
 _ROW = re.compile(rb"<(?:row|\w++:(?:table-)?row)[ >/]")
 _VALUE = re.compile(rb"v>|is>|value-type")
 
-T = TypeVar("T")
 
-
-def parse_within(limits: Limits, parse: Callable[..., T], *arguments: object) -> T:
+def parse_within[T](limits: Limits, parse: Callable[..., T], *arguments: object) -> T:
     """Call a parser, in a child process if the limits ask for one. Raises Fault."""
     try:
         return child_processes.call(parse, *arguments) if limits.in_child_process else parse(*arguments)

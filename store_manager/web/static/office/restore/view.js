@@ -85,7 +85,7 @@ function Applying({ report, reload }) {
   const [left, setLeft] = useState(0);
   async function apply() {
     try {
-      for (let waiting = report.waiting; waiting > 0; ) {
+      for (let waiting = report.waiting; waiting > 0;) {
         setLeft(waiting);
         ({ waiting } = await call("POST", "/restore/applications", { timeoutMs: 60_000 }));
       }
