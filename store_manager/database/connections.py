@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 import socket
-import ssl
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -36,8 +35,10 @@ from store_manager.database.statements import STATEMENTS, Kind
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
 from store_manager.settings import in_use
 from store_manager.settings.replication import replication_warnings
+from store_manager.utils import tls
 
 if TYPE_CHECKING:
+    import ssl
     from collections.abc import Callable, Collection, Mapping
 
     from store_manager.settings import Settings
@@ -356,7 +357,7 @@ def _make_tls(settings: Settings) -> ssl.SSLContext | None:
     if not settings.cassandra_tls:
         return None
     try:
-        context = ssl.create_default_context(cafile=settings.cassandra_tls_ca or None)
+        context = tls.make_client_context(settings.cassandra_tls_ca)
         if settings.cassandra_tls_cert:
             context.load_cert_chain(settings.cassandra_tls_cert, settings.cassandra_tls_key or None)
     except OSError as error:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager.errors import SettingError
+from store_manager.utils import tls
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -53,7 +54,7 @@ def require_accepted_by_clients(certificate: str, key: str) -> None:
     handshake with it, in memory.
     """
     server_context = load_certificate("HTTP_TLS", certificate, key)
-    client_context = ssl.create_default_context(cafile=certificate)
+    client_context = tls.make_client_context(certificate)
     client_context.check_hostname = False  # only clients know the name that they connect to
     client_context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # and which authorities they trust
     to_client, to_server = ssl.MemoryBIO(), ssl.MemoryBIO()

@@ -17,6 +17,7 @@ from store_manager import clocks, logs, machine_files
 from store_manager.errors import SettingError, StoreError
 from store_manager.hosting.network import host_names, interfaces, shop_certificates
 from store_manager.services.system import alarms
+from store_manager.utils import tls
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -142,7 +143,7 @@ def find_certificate_fault(settings: Settings, timeout_s: float) -> str | None:
 
 def _request(settings: Settings, path: str, timeout_s: float) -> tuple[int, bytes]:
     root = machine_files.ROOT_CERTIFICATE.inside(shop_certificates.folder_of(settings))
-    context = ssl.create_default_context(cafile=root.path)
+    context = tls.make_client_context(root.path)
     with closing(http.client.HTTPConnection(settings.store_address, settings.http_port)) as connection:
         plain = socket.create_connection((find_host(settings), settings.http_port), timeout_s)
         connection.sock = context.wrap_socket(plain, server_hostname=settings.store_address)

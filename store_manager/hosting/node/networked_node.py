@@ -7,7 +7,6 @@ machine as the owner of the whole ring, although each machine has every row.
 from __future__ import annotations
 
 import math
-import ssl
 import threading
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -20,8 +19,10 @@ from store_manager.hosting.node import resources
 from store_manager.hosting.node.clusters import LocalCluster
 from store_manager.hosting.node.monitoring import NodeClient
 from store_manager.hosting.node.nodes import Node
+from store_manager.utils import tls
 
 if TYPE_CHECKING:
+    import ssl
     from pathlib import Path
 
     from cassandra.cluster import Session
@@ -106,7 +107,7 @@ class MemberNode(Node):
 
     def make_tls(self) -> ssl.SSLContext:
         """Return what a client needs to reach it."""
-        context = ssl.create_default_context(cafile=self.config.authority)
+        context = tls.make_client_context(self.config.authority)
         context.load_cert_chain(self.config.key)
         return context
 

@@ -11,7 +11,6 @@ import hmac
 import re
 import secrets
 import socket
-import ssl
 import threading
 import time
 from contextlib import closing, suppress
@@ -30,8 +29,10 @@ from store_manager import __version__, clocks
 from store_manager.dao import listings as listing_rows
 from store_manager.errors import field_error
 from store_manager.settings import trials
+from store_manager.utils import tls
 
 if TYPE_CHECKING:
+    import ssl
     from collections.abc import Collection, Iterable
     from datetime import datetime
 
@@ -215,4 +216,4 @@ def _shut_down(connected: socket.socket) -> None:
 
 @cache
 def _tls() -> ssl.SSLContext:
-    return ssl.create_default_context()
+    return tls.make_client_context()

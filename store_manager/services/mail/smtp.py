@@ -9,6 +9,8 @@ import ssl
 from contextlib import closing, suppress
 from typing import TYPE_CHECKING
 
+from store_manager.utils import tls
+
 if TYPE_CHECKING:
     from store_manager.settings import Settings
 
@@ -96,7 +98,7 @@ def _converse(settings: Settings, sender: str, recipient: str, message: bytes) -
 
 
 def _make_context(settings: Settings) -> ssl.SSLContext:
-    return ssl.create_default_context(cafile=settings.smtp_tls_ca or None)
+    return tls.make_client_context(settings.smtp_tls_ca)
 
 
 def _log_in(server: smtplib.SMTP, username: str, password: str) -> None:

@@ -49,6 +49,7 @@ ROWS: dict[str, Any] = {
     "decimal": Decimal("1.50"),
     "double": 1.5,
     "int": 7,
+    "varint": 7,
     "list<text>": ["seven"],
     "list<frozen<list<text>>>": [["size", "7"]],
     "list<uuid>": [uuid.UUID(int=7)],
