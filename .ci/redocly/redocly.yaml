@@ -2,4 +2,3 @@ extends: [recommended-strict]
 telemetry: off
 rules:
   info-license-strict: off # the licence has no address
-  info-license-url: off
