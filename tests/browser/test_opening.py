@@ -50,6 +50,7 @@ def test_an_owner_in_ireland_sells_in_euros_after_twelve_taps(page, link):
     assert proposed == ["IE", "Chez Léa", "23"]
     for label, text in (("Street", "4 Quay Street"), ("Postal code", "H91 X4A9"), ("City", "Galway")):
         page.fill(label, text)
+    assert page.field("Smallest coin").get_attribute("value") == "0.05"
     page.check("opening")
     finger.tap("Open the shop", scroll=True)
     page.see("This device as a till")
@@ -64,5 +65,5 @@ def test_an_owner_in_ireland_sells_in_euros_after_twelve_taps(page, link):
     page.see("Sale complete", "€12.30", "€2.30")
     assert finger.taps == 12
     opened = shop.read()
-    assert opened.chosen_timezone == "Europe/Dublin"
+    assert (opened.chosen_timezone, str(opened.cash_step)) == ("Europe/Dublin", "0.05")
     assert "4 Quay Street" in opened.printed_address

@@ -182,8 +182,13 @@ LAYOUTS = {
                 "Description": attrgetter("title"),
                 "Ledger Account Number": attrgetter("number"),
                 "Details": attrgetter("label"),
+                "Analysis Type 1": "",
+                "Analysis Type 2": "",
+                "Analysis Type 3": "",
+                "Include on Tax Return": "",
                 "Debit": _debit,
                 "Credit": _credit,
+                "Exchange rate": "",
             }
         ),
         numbers=r"[0-9]{1,8}",

@@ -1,4 +1,4 @@
-"""What a country proposes to a new shop: its currency, its time zones and its taxes. The owner confirms them."""
+"""What a country proposes to a new shop: its currency, time zones, taxes and cash rounding. The owner confirms them."""
 
 from __future__ import annotations
 
@@ -35,6 +35,9 @@ LT=21 LU=17 LV=21 MT=18 NL=21 NO=25 PL=23 PT=23 RO=21 SE=25 SI=22 SK=23
 """
 """The standard rates."""
 
+_CASH_STEPS = {"0.05": "AU BE CA CH EE FI IE IT LI LT NL SK", "0.10": "NZ", "0.50": "DK", "1": "CZ NO SE", "5": "HU"}
+"""The smallest coin in use, where that is more than the currency's minor unit."""
+
 _PRESETS = {"FR": "france", "US": "sales-tax"}
 """Canada has none, because its taxes depend on the province."""
 
@@ -47,6 +50,7 @@ class Country(NamedTuple):
     timezones: list[str]
     preset: str | None
     percent: Decimal | None
+    cash_step: Decimal | None
 
 
 @cache
@@ -61,4 +65,8 @@ def list_all() -> list[Country]:
     currencies |= {one: code for code, countries in _SHARED_CURRENCIES.items() for one in countries.split()}
     percents = {pair[:2]: Decimal(pair[3:]) for pair in _VAT_PERCENTS.split()}
     presets = dict.fromkeys(percents, "vat") | _PRESETS
-    return [Country(one, currencies.get(one), zones[one], presets.get(one), percents.get(one)) for one in sorted(zones)]
+    steps = {one: Decimal(step) for step, countries in _CASH_STEPS.items() for one in countries.split()}
+    return [
+        Country(one, currencies.get(one), zones[one], presets.get(one), percents.get(one), steps.get(one))
+        for one in sorted(zones)
+    ]

@@ -29,11 +29,11 @@ class Preset:
         return any(percent is None for *_, percent in self.taxes)
 
     def settings(self, given_percent: Decimal | None) -> dict[str, Any]:
-        """Return the settings that the preset changes."""
+        """Return the settings that the preset changes. Without a `cash_step` of its own, it leaves the shop's."""
         return {
             "language": self.language,
             "prices_include_tax": self.prices_include_tax,
-            "cash_step": self.cash_step,
+            **({"cash_step": self.cash_step} if self.cash_step else {}),
             "taxes": [
                 {"code": code, "name": name, "name_fr": name_fr, "rates": [{"percent": percent or given_percent or 0}]}
                 for code, name, name_fr, percent in self.taxes

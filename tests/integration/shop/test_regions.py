@@ -51,6 +51,13 @@ def test_each_country_proposes_what_the_store_accepts(api):
         assert api.patch("/shop", json=body | {"timezone": one["timezones"][0]}).json["currency"] == one["currency"]
 
 
+def test_a_country_proposes_its_cash_rounding_and_a_preset_without_one_keeps_it(api):
+    found = {one["country"]: one["cash_step"] for one in api.get("/shop/presets").json["countries"]}
+    assert [found[code] for code in ("BE", "NZ", "SE", "FR")] == ["0.05", "0.10", "1.00", None]
+    api.patch("/shop", json={"cash_step": found["BE"]})
+    assert api.patch("/shop", json={"preset": "vat", "percent": 21}).json["cash_step"] == "0.05"
+
+
 def prices(api):
     return {one["sku"]: (one["price"], one["currency"]) for one in api.get("/products").json["products"]}
 

@@ -56,9 +56,12 @@ def refusal(*arguments, **options):
             "Order 7KQ4-M2XD/1,2 Mar 2026,Sales,707,Tax Exempt,-1234.50",
         ],
         "sage": [
-            "Reference,Date,Description,Ledger Account Number,Details,Debit,Credit",
-            "order/7KQ4-M2XD/1,02/03/2026,Order 7KQ4-M2XD/1,0530,Payments: Cash,1234.50,",
-            "order/7KQ4-M2XD/1,02/03/2026,Order 7KQ4-M2XD/1,707,Sales,,1234.50",
+            (
+                "Reference,Date,Description,Ledger Account Number,Details,Analysis Type 1,Analysis Type 2,"
+                "Analysis Type 3,Include on Tax Return,Debit,Credit,Exchange rate"
+            ),
+            "order/7KQ4-M2XD/1,02/03/2026,Order 7KQ4-M2XD/1,0530,Payments: Cash,,,,,1234.50,,",
+            "order/7KQ4-M2XD/1,02/03/2026,Order 7KQ4-M2XD/1,707,Sales,,,,,,1234.50,",
         ],
     }.items(),
 )

@@ -70,6 +70,7 @@ function proposalsOf(shop, country) {
     timezone: shop.timezone_source === "DEFAULT" ? zone : shop.timezone,
     preset: country?.preset,
     percent: decimalInput(country?.percent),
+    cash_step: decimalInput(shop.cash_step ?? country?.cash_step),
   };
 }
 
@@ -89,6 +90,7 @@ function OpeningForm({ shop, onClose, offered: { presets, countries, shop_name }
     const names = ["name", ...ADDRESS, "tax_number", "currency", "timezone"];
     const body = {
       ...Object.fromEntries(names.map((name) => [name, values[name]])),
+      cash_step: Number(values.cash_step) ? values.cash_step : null,
       ...(preset && { preset: values.preset }),
       ...(preset?.needs_percent && { percent: values.percent }),
       ...(shop.tills.length === 0 && { tills: [{ till: "front", name: values.till }] }),
@@ -117,6 +119,7 @@ function OpeningForm({ shop, onClose, offered: { presets, countries, shop_name }
       needsTaxes &&
         h(Field, { name: "preset", label: t("taxes"), hint, kind: "select", required: true, options: taxes }),
       preset?.needs_percent && h(Field, { name: "percent", label: t("percent"), required: true, ...PERCENT }),
+      h(Field, { name: "cash_step", label: t("coin"), hint: t("coin_hint"), kind: "money", max: 1000 }),
       taxNumberField(),
       shop.tills.length === 0 && h(Field, { name: "till", label: t("till_name"), required: true, maxLength: 64 }),
     ),

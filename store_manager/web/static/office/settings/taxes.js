@@ -68,7 +68,7 @@ export function PresetDialog({ shop, onClose }) {
         null,
         !chosen.needs_percent && h("li", null, chosen.settings.taxes.map(describeTax).join(", ")),
         h("li", null, showValue("prices_include_tax", chosen.settings.prices_include_tax)),
-        h("li", null, showValue("cash_step", chosen.settings.cash_step)),
+        h("li", null, showValue("cash_step", chosen.settings.cash_step ?? shop.cash_step)),
       ),
     chosen && languageField(),
     shop.taxes.length > 0 && h(Notice, { kind: "warn" }, t("preset_replaces")),
