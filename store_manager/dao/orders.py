@@ -212,12 +212,13 @@ def add_entries(order: Order, entries: Sequence[Entry], *, web_shop: str | None 
     return _advance(order, {"updated_at": entries[0].at, **values}, _mark_payments(entries, web_shop), entries)
 
 
-def note_debit(order: Order, payment: Entry) -> Order | None:
-    """Note that a card is about to be debited; return the new, unsettled order, or None if the order has changed.
+def note_debits(order: Order, payments: Sequence[Entry]) -> Order | None:
+    """Note that cards are about to be debited; return the new, unsettled order, or None if the order has changed.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
-    return _advance(order, {"updated_at": payment.at}, {"card_debits": {payment.operation: payment.card_id}})
+    debits = {payment.operation: payment.card_id for payment in payments}
+    return _advance(order, {"updated_at": payments[0].at}, {"card_debits": debits})
 
 
 def change_terms(order: Order, terms: Terms) -> Order | None:

@@ -214,9 +214,10 @@ def test_a_price_that_changes_while_the_customer_pays_is_not_booked_unseen(page,
     page.click("Card")
     page.see("Nothing was sold: the total has changed from $16.50 to $18.50")
     assert orders_of(site, tea) == []
+    total_is(page, "$2.00", "due")
     page.click("Card")
     page.see(SOLD)
-    assert booked(site, tea)["total"] == "18.50"
+    assert [one["amount"] for one in booked(site, tea)["entries"]] == ["16.50", "2.00"]
 
 
 def test_200_scans_without_a_pause_all_arrive_on_a_slow_line(page, site):

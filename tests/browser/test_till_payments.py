@@ -21,6 +21,12 @@ from tests.support.browser.till_driver import (
 
 SOLD = "Sale complete"
 OFFER = "is not finished"
+LOSE_PAYMENT = """const [send, arrives] = [fetch, arguments[0]];
+window.fetch = async (url, options) => {
+  if (!url.endsWith("/payment")) return send(url, options);
+  window.isLost = arrives && await send(url, options);
+  return new Promise(() => {});
+};"""
 
 
 def click_at(page, point, at_s, count=1):
@@ -161,6 +167,74 @@ def test_a_half_paid_order_outlives_a_reload(page, site):
     page.see("Hand over")
     assert [one["amount"] for one in site.get(f"/orders/{order['order_id']}")["entries"]] == ["10.00", "20.00"]
     assert OFFER not in page.text()
+
+
+def send_10_in_cash_and_20_by_card(page, site, *, arrives):
+    """The response to the payment of this order of 30.00 never comes."""
+    order = site.post("/orders", {"items": items(site.product(price="30.00"))})
+    page.sign_in("clerk")
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Take payment")
+    page.fill("Amount given", "10")
+    page.click("Cash")
+    total_is(page, "$20.00", "due")
+    page.driver.execute_script(LOSE_PAYMENT, arrives)
+    page.click("Card")
+    page.wait(lambda: page.driver.execute_script("return 'isLost' in window"), "the request")
+    return order
+
+
+def amounts_of(site, order):
+    return [(one["method"], one["amount"]) for one in site.get(f"/orders/{order['order_id']}")["entries"]]
+
+
+@pytest.mark.parametrize("arrives", [False, True])
+def test_an_orders_payment_is_recorded_once_and_whole_if_its_tab_closes_during_the_request(page, site, arrives):
+    order = send_10_in_cash_and_20_by_card(page, site, arrives=arrives)
+    page.sign_in("clerk", "Another clerk")
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.see(f"The payment of order {order['number']} was recorded: Cash $10.00, Card $20.00.", "Hand over")
+    assert (OFFER in page.text(), amounts_of(site, order)) == (False, [("CASH", "10.00"), ("CARD", "20.00")])
+
+
+def test_an_orders_payment_during_an_outage_is_neither_given_back_nor_taken_again(page, site):
+    order = site.post("/orders", {"items": items(site.product(price="30.00"))})
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Take payment")
+    total_is(page, "$30.00", "due")
+    site.line.is_cut = True
+    page.click("Card")
+    page.see("has not confirmed the payment", "Card $30.00. Do not take it again.")
+    assert "Cancel the payment" not in page.text()
+    page.reconnect()
+    page.see("was recorded: Card $30.00.", "Hand over")
+    assert amounts_of(site, order) == [("CARD", "30.00")]
+
+
+def test_parts_that_a_colleagues_payment_has_overtaken_are_to_be_given_back(page, site):
+    order = send_10_in_cash_and_20_by_card(page, site, arrives=False)
+    site.post(f"/orders/{order['order_id']}/payment", {"method": "CARD"})
+    page.open("/counter")
+    page.click("Cancel the payment")
+    page.click("Give back $30.00")
+    page.see_no(OFFER)
+
+
+@pytest.mark.usefixtures("seller")
+def test_a_shift_does_not_close_on_the_money_of_a_half_paid_sale_and_loads_after_an_outage(page, site):
+    open_counter(page)
+    scan(page, site.product(price="30.00")["barcode"])
+    pay(page, "Cash", "10")
+    page.see("Still to pay")
+    site.line.is_cut = True
+    page.click("Shift")
+    page.see("The server does not answer")
+    page.reconnect()
+    page.click("Count and close")
+    page.see("no shift has its money yet: Cash $10.00")
+    page.fill("Cash counted", "10")
+    page.click("Compare the count")
+    page.see("Finish or cancel that payment before you count.")
 
 
 def test_leaving_a_half_paid_sale_names_what_each_button_does(page, site):

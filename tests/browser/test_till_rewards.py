@@ -65,8 +65,8 @@ def test_the_till_applies_promotions_and_codes_and_tells_when_they_change(page, 
     total_is(page, "$14.95", "due")
     site.patch(week, {"percent": 10})
     page.click("Card")
-    total_is(page, "$17.25", "due")
-    page.see("$14.95")
+    total_is(page, "$2.30", "due")
+    page.see("$14.95 of $17.25 paid")
     page.click("Card")
     page.see("Sale complete", "Tea week -$2.00", "Welcome -$3.00")
     sale = booked(site, tea)
@@ -95,8 +95,11 @@ def sell_at_trade_prices(page, site, wine):
     total_is(page, "$91.98", "due")
     site.patch(user, {"customer_group": "Trade"})
     page.click("Card")
-    page.see("Nothing was sold", f"{name} is now in the group Trade.")
+    page.see("Nothing was sold", f"{name} is now in the group Trade.", "$9.20 too much was charged")
+    page.click("Remove Card")
+    page.click("Give back $91.98")
     total_is(page, "$82.78", "due")
+    assert "Nothing was sold" not in page.text()
 
     site.line.is_cut = True
     page.click("Card")
@@ -148,7 +151,10 @@ def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
     page.click("Continue to payment")
     page.click("Card")
     page.see("Tea week -$15.00")
+    page.see("is not finished. The customer has paid: Card $19.54")
     page.click("Continue to payment")
+    page.click("Remove Card")
+    page.click("Give back $19.54")
     page.click("Card")
     page.see("The exchange is recorded")
     assert orders_of(site, tea)[-1]["total"] == "17.25"
@@ -237,9 +243,10 @@ def test_the_till_says_what_follows_when_points_were_spent_elsewhere(page, site,
     pay(page, "Points $2.00")
     sell(1, {"method": "STORE_POINTS", "amount": "1.90"}, {"method": "CARD"})  # leaves 10 points, and earns 40
     page.click("Card")
-    page.see("Nothing was paid. The points, the gift card or the credit have only $0.50 left.", "has 50 points")
+    page.see("Nothing was recorded. The points, the gift card or the credit have only $0.50 left.", "has 50 points")
     page.click("Remove Points")
     page.see("Points $0.50")
+    total_is(page, "$2.00", "due")  # the card's part has stayed
 
     page.open(f"/counter#/orders/{earning['order_id']}")
     page.click("Return items")

@@ -11,7 +11,7 @@ import {
   setQuantity,
 } from "../../store_manager/web/static/till/basket/basket.js";
 import { promotionsOfOrder } from "../../store_manager/web/static/till/basket/order-basket.js";
-import { applyTenders, isOvercharged } from "../../store_manager/web/static/till/basket/tenders.js";
+import { applyTenders, overchargeOf } from "../../store_manager/web/static/till/basket/tenders.js";
 import { slipOf } from "../../store_manager/web/static/till/offline/slips.js";
 
 const NOW = new Date("2030-06-01T12:00:00Z");
@@ -90,9 +90,13 @@ test("the next step is the nearest one that makes the line cheaper", () => {
 });
 
 test("a card that was charged before the total fell has paid too much, unlike cash or a gift card", () => {
-  const isTooMuch = (method, total) => applyTenders(total, [{ method, offered: 1400n }], 0n).paid.some(isOvercharged);
+  const excess = (total, ...methods) => {
+    const tenders = methods.map((method) => ({ method, offered: 1400n }));
+    return overchargeOf(tenders, applyTenders(total, tenders, 0n).paid);
+  };
+  assert.equal(excess(1350n, "CASH", "CARD"), 1400n);
   assert.deepEqual(
-    [isTooMuch("CARD", 1400n), ...["CARD", "CASH", "GIFT_CARD"].map((method) => isTooMuch(method, 1350n))],
-    [false, true, false, false],
+    [excess(1400n, "CARD"), ...["CARD", "CASH", "GIFT_CARD"].map((method) => excess(1350n, method))],
+    [0n, 50n, 0n, 0n],
   );
 });

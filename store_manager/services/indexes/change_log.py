@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 from functools import lru_cache
+from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
@@ -236,9 +237,11 @@ def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]
     corrections = [entry for entry in order.entries if entry.kind == EntryKind.CORRECTION]
     for wrong, right in zip(corrections[::2], corrections[1::2], strict=True):
         yield right.at, right.by, _describe_correction(wrong, right)
-    for entry in order.entries:
-        if entry.kind == EntryKind.PAYMENT and not entry.completes and not order.terms.is_sale:
-            yield entry.at, entry.by, f"paid: {entry.amount}"
+    payments = (entry for entry in order.entries if entry.kind == EntryKind.PAYMENT and not order.terms.is_sale)
+    for _, of_request in groupby(payments, attrgetter("version")):
+        parts = list(of_request)
+        if not parts[-1].completes:
+            yield parts[-1].at, parts[-1].by, f"paid: {sum(part.amount for part in parts)}"
     if review := order.terms.review:
         yield review.at, review.by, "flags"
 

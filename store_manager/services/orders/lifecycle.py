@@ -35,7 +35,6 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.protocol import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
-from store_manager.services.money.balance_kinds import PERSONAL
 from store_manager.services.orders import effects, line_notes, payment_entries, refusals, settling, waiting
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
@@ -204,72 +203,74 @@ def changing(order: Order, at: datetime, others: Iterable[BatchPart] = ()) -> Ab
 
 def pay(
     order_id: UUID,
-    tender: Tender,
+    *tenders: Tender,
     version: int | None = None,
     key: IdempotencyKey | None = None,
-    *,
     till: str | None = None,
+    param: str | None = None,
 ) -> Order:
-    """Record a payment of a confirmed order, which is PAID once nothing is due.
+    """Record all of these payments of a confirmed order, or none. The order is PAID once nothing is due.
 
-    Raises as `advance` and `payment_entries.plan_payment`.
+    `param` names the list of the tenders in errors. Raises as `advance` and `payment_entries.plan_payments`.
     """
-    has_card = tender.gift_card or tender.store_credit or tender.method in PERSONAL
-    named_method = None
-    if not has_card:  # the order shows the method as it was named, but the entry must not claim a card
-        named_method = tender.method
-        tender = replace(tender, method=methods.without_card(named_method))
+    last = tenders[-1]
+    named_method = None if last.has_card else last.method  # the order shows it, but its entry must not claim a card
+    entered = [one if one.has_card else replace(one, method=methods.without_card(one.method)) for one in tenders]
 
     def step(order: Order) -> Order | None:
         check_allowed(order, OrderStatus.PAID)
         stamp = payment_entries.make_stamp(clocks.now(), till, step_key_of(key))
-        payment = payment_entries.plan_payment(order, (), tender, stamp)
-        if payment.card_id and len(order.head.card_debits) >= MAX_CARD_DEBITS:
+        payments = payment_entries.plan_payments(order, entered, stamp, param)
+        by_card = [payment for payment in payments if payment.card_id]
+        if by_card and len(order.head.card_debits) + len(by_card) > MAX_CARD_DEBITS:
             raise OrderStateConflict(
                 "Cards were tried too often; pay in another way.", order_status=OrderStatus.CONFIRMED
             )
         with changing(order, stamp.at, change_log.additions_of_order(order_id, stamp.at, stamp.by)):
-            if payment.reference:
-                order_listings.add_search_terms(order.replace(entries={payment.number: payment.encode()}))
-            ready = _debit_card(order, payment) if payment.card_id else order
+            if with_reference := {payment.number: payment.encode() for payment in payments if payment.reference}:
+                order_listings.add_search_terms(order.replace(entries=with_reference))
+            ready = _debit_cards(order, by_card) if by_card else order
             if ready is None:
                 return None
-            paid = _add_payment(ready, replace(payment, version=ready.head.version + 1), named_method)
-            if paid is None:  # the call that came first may die before it undoes this debit, and has no intent
+            decided = [replace(payment, version=ready.head.version + 1) for payment in payments]
+            paid = _add_payments(ready, decided, named_method)
+            if paid is None:  # the call that came first may die before it undoes these debits, and has no intent
                 for debit in effects.unused_debits_of(ready):
                     debit.apply()
             return paid
 
-    # What is due can make a payment invalid only if it has an amount or a card.
-    is_plain = not has_card and tender == Tender(tender.method, tender.reference)
+    # What is due can make a payment invalid only if it has an amount or a card, or follows another one.
+    is_plain = not last.has_card and tenders == (Tender(last.method, last.reference),)
     return advance(order_id, version, key, step, _read_for(OrderStatus.PAID, order_id, version) if is_plain else None)
 
 
-def _debit_card(order: Order, payment: Entry) -> Order | None:
-    """Note the attempt in the order, then debit the card. Settling undoes the debit unless a payment follows."""
-    noted = order_rows.note_debit(order, payment)
+def _debit_cards(order: Order, payments: Sequence[Entry]) -> Order | None:
+    """Note the attempts in the order, then debit the cards. Settling undoes the debits unless the payments follow."""
+    noted = order_rows.note_debits(order, payments)
     if noted is not None:
         try:
-            payment_entries.debit(noted, payment)
+            for payment in payments:
+                payment_entries.debit(noted, payment)
         except InsufficientBalance:  # the next attempt reads the balance again, and refuses if it is too low
             settling.ensure_settled(noted)
             return None
     return noted
 
 
-def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Order | None:
-    if not payment.completes:
-        changed = order_rows.add_entries(order, [payment], web_shop=callers.web_shop())
+def _add_payments(order: Order, payments: Sequence[Entry], named_method: str | None) -> Order | None:
+    last = payments[-1]
+    if not last.completes:
+        changed = order_rows.add_entries(order, payments, web_shop=callers.web_shop())
         return changed and settling.ensure_settled(changed)
     order_listings.add_to_status(order, OrderStatus.PAID)
     changed = order_rows.change_status(
         order,
         OrderStatus.PAID,
-        at=payment.at,
-        by=payment.by,
+        at=last.at,
+        by=last.by,
         settled=False,
-        entries=[payment],
-        step_key=payment.step_key,
+        entries=payments,
+        step_key=last.step_key,
         method=named_method,
         web_shop=callers.web_shop(),
     )

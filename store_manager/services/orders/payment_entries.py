@@ -49,6 +49,11 @@ class Tender:
     require_payout_right: Callable[[], None] = field(default=lambda: None, compare=False, repr=False)
     """Raises unless the caller may load a gift card from a customer's credit, or with money that nobody can check."""
 
+    @property
+    def has_card(self) -> bool:
+        """Whether one of the store's own balances pays, or gets the money."""
+        return bool(self.gift_card or self.store_credit or self.method in PERSONAL)
+
 
 class Stamp(NamedTuple):
     """What the entries of one request share: the time (naive UTC), the caller, the key, the till and its shift."""
@@ -101,7 +106,20 @@ def with_card(entry: Entry, card_id: UUID | None) -> Entry:
 # Payments
 
 
-def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, prefix: str = "") -> Entry:
+def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp, param: str | None) -> list[Entry]:
+    """Return the payments of one write, which may leave something due. `param` names the list of tenders in errors.
+
+    Raises `RequestInvalid` for a tender after the one that pays the rest, and as `plan_payment`.
+    """
+    payments: list[Entry] = []
+    for number, tender in enumerate(tenders):
+        if payments and payments[-1].completes:
+            raise field_error(f"{param}[{number}]", "is too much: the earlier payments cover the total")
+        payments.append(plan_payment(order, payments, tender, stamp, f"{param}[{number}]." if param else ""))
+    return payments
+
+
+def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, prefix: str) -> Entry:
     """Return the payment that follows the `earlier` ones of the same write. `prefix` begins the field names in errors.
 
     Raises `RequestInvalid`, `GiftCardNotFound` and `InsufficientBalance`.

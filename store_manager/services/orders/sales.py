@@ -161,13 +161,11 @@ def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp) -> list
     """Return payments that add up to what is due. Raises `RequestInvalid` if they don't, and as `plan_payment`."""
     if order.due and not tenders:
         raise field_error("payments", f"must cover {order.due}")
-    payments: list[Entry] = []
-    for number, tender in enumerate(tenders or [payment_entries.Tender()]):
-        if payments and payments[-1].completes:
-            raise field_error(f"payments[{number}]", "is too much: the earlier payments cover the total")
-        payments.append(payment_entries.plan_payment(order, payments, tender, stamp, f"payments[{number}]."))
-        if order.cards_sold:
-            _check_pays_for_load(payments[-1], tender, f"payments[{number}].method")
+    tenders = tenders or [payment_entries.Tender()]
+    payments = payment_entries.plan_payments(order, tenders, stamp, "payments")
+    if order.cards_sold:
+        for number, (payment, tender) in enumerate(zip(payments, tenders, strict=True)):
+            _check_pays_for_load(payment, tender, f"payments[{number}].method")
     if missing := order.due - sum(payment.amount for payment in payments):
         raise field_error("payments", f"must cover {order.due}; {missing} is missing")
     return payments

@@ -1,6 +1,5 @@
 """A colleague, a crash or a change of the shop comes between two steps of a payment, a refund or an offline sale."""
 
-from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from decimal import Decimal
 from uuid import UUID, uuid4
@@ -17,12 +16,7 @@ from store_manager.services.orders.payment_entries import Tender
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of
 from tests.support.shop.tills import configured_shop
-
-
-def elsewhere(act):
-    """Act in another thread, so that nothing of the present request is inherited."""
-    with ThreadPoolExecutor(1) as pool:
-        return pool.submit(act).result()
+from tests.support.threads import elsewhere
 
 
 def days_ago(days):
@@ -40,7 +34,7 @@ def test_a_refused_payment_gives_the_debit_back_though_the_colleague_who_interru
     version = lifecycle.get(order_id).head.version
     before(payment_entries, "debit", lambda: order_rows.fence(lifecycle.get(order_id, serial=True)))
     with pytest.raises(VersionStale):
-        lifecycle.pay(order_id, Tender(gift_card=code), version)
+        lifecycle.pay(order_id, Tender(gift_card=code), version=version)
     assert balance_of(code) == 30
     assert lifecycle.pay(order_id, Tender(gift_card=code)).paid == 10
     assert balance_of(code) == 20

@@ -67,14 +67,14 @@ def till(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), {"till": shop.word}, read=shift)
 
 
-@shared_case("make_sale", "exchange_items")
+@shared_case("make_sale", "exchange_items", "pay_order")
 def payments(operation, shop):
     url, body = plain_call(operation, shop, shop.product(9))
     split = {"payments": [{"amount": 2}, {"method": "CARD"}]}
     vary = {"method": "CHEQUE", "reference": "slip 7", "amount": 3}
     return [
         Call(url, body | split, {f"payments.{name}": value for name, value in vary.items()}),
-        Call(url, body, {"payments.tendered": 50}),
+        Call(url, body | BY_CASH, {"payments.tendered": 50}),
     ]
 
 
@@ -82,9 +82,8 @@ def payments(operation, shop):
 def payment_from_a_balance(operation, shop):
     url, body = plain_call(operation, shop, product_id := shop.product(9))
     vary = {"gift_card": gift_card(shop, 50)["code"], "store_credit": store_credit(shop, product_id)}
-    if operation == "pay_order":
-        return Call(url, body, vary | {"amount": 4, "tendered": 50})
-    return Call(url, body | {"payments": [{}]}, {f"payments.{name}": value for name, value in vary.items()})
+    in_list = Call(url, body | {"payments": [{}]}, {f"payments.{name}": value for name, value in vary.items()})
+    return [in_list, Call(url, body, vary | {"amount": 4, "tendered": 50})] if operation == "pay_order" else in_list
 
 
 @shared_case("give_up_items", "return_items", "exchange_items")

@@ -214,6 +214,12 @@ def pay_by_gift_card(shop):
     return Call(f"{shop.order(shop.product(9))}/payment", body)
 
 
+@case("pay_order-in_parts")
+def pay_by_two_gift_cards_and_cash(shop):
+    payments = [*({"gift_card": gift_card(shop, 50)["code"], "amount": "1.50"} for _ in range(2)), CASH]
+    return Call(f"{shop.order(shop.product(9))}/payment", till(shop) | {"payments": payments})
+
+
 @case("make_sale")
 def sell_for_gift_card_and_cash(shop):
     payments = [{"gift_card": gift_card(shop, 50)["code"], "amount": "1.50"}, CASH]

@@ -65,6 +65,12 @@ def deposits_and_the_rest(shop):
     return read_payments(order, tenders)
 
 
+@PAYMENTS.adapter("pay_order")
+def all_parts_at_once(shop):
+    tenders = shop.list_tenders()
+    return read_payments(shop.api.on(shop.place(), "payment", payments=tenders or [{}]), tenders)
+
+
 def has_no_gift_card(given):
     return all(payment["method"] != "gift_card" for payment in given["payments"])
 

@@ -77,7 +77,7 @@ class Consent(NamedTuple):
 
 def most_declared(request):
     """Return the most money that a request says it took. A payment without an amount takes all that is due."""
-    payments = [request.body] if request.operation == "pay_order" else request.body.get("payments", [])
+    payments = request.body.get("payments", [request.body] if request.operation == "pay_order" else [])
     named = (one.get("tendered", one.get("amount")) for one in payments if not {"gift_card", "store_credit"} & {*one})
     return sum(inf if amount is None else cents(amount) for amount in named)
 

@@ -194,7 +194,7 @@ def test_the_body_of_a_payment_is_optional(
     pay = serve(monkeypatch, lifecycle, "pay", ORDER)
 
     assert client.post(f"/orders/{ID}/payment", **options).status_code == 200
-    pay.assert_called_once_with(ID, Tender(method, reference), None, None, till=None)
+    pay.assert_called_once_with(ID, Tender(method, reference), version=None, key=None, till=None, param=None)
 
 
 def test_an_order_gets_these_items(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:

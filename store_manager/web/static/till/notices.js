@@ -2,6 +2,7 @@
 
 import { confirm } from "../ui/dialog.js";
 import { dateTime, money } from "../ui/formats.js";
+import { useLoad } from "../ui/loading.js";
 import { isChain, locationName, openLocations, worksAt } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h } from "../ui/preact.js";
@@ -14,6 +15,7 @@ import { SlipLines } from "./last-sale.js";
 import { later } from "./later.js";
 import { RefusedMails } from "./mail.js";
 import { OtherStore } from "./offline/other-store.js";
+import { sendAgain } from "./offline/sent-payments.js";
 import { WaitingSales } from "./offline/waiting-sales.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
@@ -83,11 +85,21 @@ function Unsettled({ till, sale }) {
 }
 
 /** @param {Props & {payment: import("./offline/part-payments.js").PartPayment}} props */
-function Unfinished({ till, payment: { id, at, order, tenders } }) {
+function Unfinished({ till, payment }) {
+  const { id, at, order, tenders, sent, isInDoubt } = payment;
   const about = { time: dateTime(at), number: order?.number, payments: listTenders(tenders, till.places) };
+  const sending = useLoad(async () => {
+    if (sent && (await sendAgain(till.partPayments, id, sent))) {
+      till.say(t("sent_payment_booked", about));
+    }
+  }, [sent?.key, till.isOnline]);
+  if (sent) {
+    const retry = h(Action, { class: "quiet", run: sending.reload }, t("send_again"));
+    return Boolean(sending.error) && h(Notice, { kind: "warn" }, h("p", null, t("sent_payment_unknown", about)), retry);
+  }
   async function giveBack() {
     const taken = await till.partPayments.take(id);
-    if (taken && (await confirmGivingBack(taken.tenders, till.places))) {
+    if (taken && !taken.sent && (await confirmGivingBack(taken.tenders, till.places))) {
       await till.partPayments.save({ id, tenders: [] });
     }
     till.partPayments.release(id);
@@ -96,13 +108,14 @@ function Unfinished({ till, payment: { id, at, order, tenders } }) {
   return h(
     Notice,
     { kind: "warn" },
-    h("p", null, t(order ? "unfinished_order" : "unfinished_sale", about)),
+    h("p", null, t(isInDoubt ? "doubtful_exchange" : order ? "unfinished_order" : "unfinished_sale", about)),
     h(
       "div",
       { class: "buttons" },
       order
         ? h("a", { class: "button", href: href("orders", order.order_id) }, t("open_order"))
         : h(Action, { run: () => till.ownPartPayment.resume(id) }, t("resume_payment")),
+      isInDoubt && h(Action, { class: "quiet", run: () => till.partPayments.forget(id) }, t("was_recorded")),
       h(Action, { class: "quiet", run: giveBack }, t("cancel_payment")),
     ),
   );

@@ -20,9 +20,10 @@ import {
   applyTenders,
   equalShares,
   excessOf,
+  isCharged,
   isMoney,
-  isOvercharged,
   MAX_TENDERS,
+  overchargeOf,
   paymentOf,
   roundSums,
 } from "./basket/tenders.js";
@@ -163,7 +164,7 @@ export function PaymentStep({
   /** @param {Tender[]} all */
   function finish(all) {
     const result = applyTenders(toUnits(total, places), all, step);
-    if (result.paid.length < all.length || result.paid.some(isOvercharged)) {
+    if (result.paid.length < all.length || overchargeOf(all, result.paid) > 0n) {
       throw new Mistake(t("paid_too_much"));
     }
     return onPay(
@@ -179,8 +180,31 @@ export function PaymentStep({
       ? one
       : { ...one, left: toDecimal(toUnits(one.left, places) + one.offered - one.amount, places) };
 
+  /** The clerk takes the last tender again after a refusal, unless a card was charged for it. @param {Tender} last */
+  async function finishWith(last) {
+    const all = [...tenders, last];
+    if (!isCharged(last)) {
+      return finish(all);
+    }
+    kept.onTenders?.(all);
+    try {
+      return await finish(all);
+    } finally {
+      showTenders(all);
+      setSplitting(false);
+      setText("");
+    }
+  }
+
+  /** @param {Tender} tender */
+  async function remove(tender) {
+    if (!isOff && (!isCharged(tender) || (await confirmGivingBack([tender], places)))) {
+      setTenders(tenders.filter((one) => one !== tender));
+      enter(text);
+    }
+  }
+
   /**
-   * The tender that clears the debt is not kept if the sale is refused: the clerk takes it again.
    * @param {Tender} tender
    * @param {boolean} [awaitsFinish] For a tile whose payment can't be corrected later, so that a wrong tap can be removed.
    */
@@ -190,7 +214,7 @@ export function PaymentStep({
       throw new Mistake(t("no_such_coins", { step: format(step) }));
     }
     if (result.due === 0n && !awaitsFinish) {
-      return finish([...tenders, tender]);
+      return finishWith(tender);
     }
     if (result.due > 0n && tenders.length + 1 >= MAX_TENDERS) {
       throw new Mistake(t("too_many_payments"));
@@ -341,6 +365,7 @@ export function PaymentStep({
   }
 
   const cash = roundCash(due, step);
+  const overcharge = overchargeOf(tenders, paid);
 
   /** @param {string} label @param {() => Promise<unknown>} action */
   const button = (label, action, look = "quiet") =>
@@ -411,9 +436,8 @@ export function PaymentStep({
       isBlocked && h(Notice, { kind: "warn" }, t("scans_first")),
       due === 0n && failure,
       allowsPart && due > 0n && paid.length > 0 && button(t("take_deposit"), finishAsPaid),
-      tenders.map((tender) =>
-        h(PaidPart, { tender, places, onRemove: () => isOff || setTenders(tenders.filter((one) => one !== tender)) }),
-      ),
+      tenders.map((tender) => h(PaidPart, { tender, places, onRemove: () => remove(tender) })),
+      overcharge > 0n && h(Notice, { kind: "warn" }, own("overcharged", { amount: format(overcharge) })),
       excessOf(paid) > 0n && !isPart && h(Notice, null, own("excess_of", { amount: format(excessOf(paid)) })),
       warning && h(Notice, { kind: "warn" }, warning),
     ),

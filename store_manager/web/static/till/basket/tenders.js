@@ -46,9 +46,12 @@ export function applyTenders(total, tenders, step) {
   return { paid, due, change: paid.at(-1)?.change ?? 0n };
 }
 
-/** Tell whether a card was charged more than is left of a total that has fallen since. It gives no change. @param {Paid} paid */
-export const isOvercharged = (paid) =>
-  isMoney(paid) && paid.method !== "CASH" && !paid.keepsExcess && paid.offered > paid.amount;
+/** Tell whether it has left the customer's bank before the till books it. It gives no change. @param {Tender} tender */
+export const isCharged = (tender) => isMoney(tender) && tender.method !== "CASH" && !tender.keepsExcess;
+
+/** Return what cards were charged beyond a total that has fallen since. @param {Tender[]} tenders @param {Paid[]} paid */
+export const overchargeOf = (tenders, paid) =>
+  sum(tenders.filter(isCharged).map((one) => one.offered)) - sum(paid.filter(isCharged).map((one) => one.amount));
 
 /** Return what a voucher was worth beyond the amount that it paid. @param {Paid[]} paid */
 export const excessOf = (paid) => sum(paid.filter((one) => one.keepsExcess).map((one) => one.offered - one.amount));

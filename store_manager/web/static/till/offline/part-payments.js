@@ -12,7 +12,11 @@ import { newKey } from "../../ui/api.js";
  * @property {import("../basket/tenders.js").Tender[]} tenders
  * @property {import("../basket/basket.js").Basket} [basket]
  * @property {{order_id: string, number: string}} [order]
+ * @property {Sent} [sent] The request that pays its order. Without a response, it is sent again.
+ * @property {boolean} [isInDoubt] Its exchange went to the store, whose response has not arrived.
  * @property {string} [holder]
+ *
+ * @typedef {import("../../ui/schema.js").Options<"POST", "/orders/{order_id}/payment">} Sent
  */
 
 export class PartPayments {
@@ -21,6 +25,8 @@ export class PartPayments {
   #holder = newKey();
   /** The ids of those that this tab shows, and has seen on disk. @type {Set<string>} */
   #held = new Set();
+  /** The ids of those that another tab has taken from this one, or has ended. @type {Set<string>} */
+  #lost = new Set();
   #table;
   #outbox;
   #onWrite;
@@ -36,9 +42,14 @@ export class PartPayments {
     this.#onWrite = onWrite;
   }
 
+  /** The part payments of all tabs that have not become sales. */
+  get open() {
+    return this.#all.filter(({ id }) => !this.#saleOf(id));
+  }
+
   /** The part payments that this tab could take up. */
   get unfinished() {
-    return this.#all.filter(({ id }) => !this.#held.has(id) && !this.#saleOf(id));
+    return this.open.filter(({ id }) => !this.#held.has(id));
   }
 
   /** @param {string} id */
@@ -53,15 +64,21 @@ export class PartPayments {
     for (const { id } of this.#all) {
       // The first request for a sale may still be refused.
       if ((this.#saleOf(id)?.state ?? "trying") !== "trying") {
-        await this.#update(id, () => undefined);
+        await this.forget(id);
       }
     }
   }
 
   /** @param {string} id @param {(stored: PartPayment | undefined) => PartPayment | undefined} change */
-  async #update(id, change) {
+  async #write(id, change) {
     const payment = await this.#table.update(id, change);
     this.#all = [...this.#all.filter((one) => one.id !== id), ...(payment ? [payment] : [])];
+    return payment;
+  }
+
+  /** Write, and note whether this tab holds it. @param {string} id @param {(stored: PartPayment | undefined) => PartPayment | undefined} change */
+  async #update(id, change) {
+    const payment = await this.#write(id, change);
     if (payment?.holder === this.#holder) {
       this.#held.add(id);
     } else {
@@ -73,7 +90,19 @@ export class PartPayments {
 
   /** Become the holder of a part payment, and return it if it still exists. @param {string} id */
   take(id) {
+    this.#lost.delete(id);
     return this.#update(id, (stored) => stored && { ...stored, holder: this.#holder });
+  }
+
+  /** Remove a part payment that the store has booked, whichever tab holds it. @param {string} id */
+  async forget(id) {
+    await this.#update(id, () => undefined);
+  }
+
+  /** Change a part payment if it still exists, whichever tab holds it. @param {string} id @param {(stored: PartPayment) => Partial<PartPayment>} change */
+  async amend(id, change) {
+    await this.#write(id, (stored) => stored && { ...stored, ...change(stored) });
+    this.#onWrite();
   }
 
   /** Offer a part payment again, because this tab no longer shows it. @param {string} id */
@@ -83,7 +112,7 @@ export class PartPayments {
 
   /** @param {string} id @param {PartPayment | undefined} stored */
   #isOwn(id, stored) {
-    return stored ? stored.holder === this.#holder : !this.#held.has(id);
+    return !this.#lost.has(id) && (stored ? stored.holder === this.#holder : !this.#held.has(id));
   }
 
   /** Tell whether another tab has taken a part payment, or has ended it. @param {string} id */
@@ -99,6 +128,9 @@ export class PartPayments {
     let isOwn = false;
     await this.#update(payment.id, (stored) => {
       isOwn = this.#isOwn(payment.id, stored);
+      if (!isOwn) {
+        this.#lost.add(payment.id);
+      }
       const next = { ...payment, at: stored?.at ?? new Date().toISOString(), holder: this.#holder };
       return isOwn ? (payment.tenders.length > 0 ? next : undefined) : stored;
     });

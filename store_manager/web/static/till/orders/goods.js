@@ -38,7 +38,7 @@ import { useScanField } from "../scan/scan-field.js";
 import { confirmShortages, sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
-import { OrderPayment } from "./payment.js";
+import { forgetParts, OrderPayment } from "./payment.js";
 import { RefundMethod } from "./refund-method.js";
 import { RestockField, summaryOf, usePayback } from "./steps.js";
 import { chosenUnits, contentsOf, namedLine, UnitFields, withOpenPacks } from "./units.js";
@@ -200,6 +200,9 @@ export function Exchange({ till, order, onEnd }) {
           body: { ...body, ...flag },
           summary,
         });
+        if (payments.length > 0) {
+          await forgetParts(till, order.order_id);
+        }
         const entries = entriesOfExchange(after.entries.slice(order.entries.length));
         openDrawerFor([...entries, ...sale.entries]);
         await onEnd({
@@ -247,8 +250,7 @@ export function Exchange({ till, order, onEnd }) {
       till,
       total: decimalOf(due),
       isBlocked: cart.isBusy,
-      onPay: (/** @type {Payment[]} */ payments, /** @type {string} */ _change, /** @type {Paid[]} */ paid) =>
-        exchange(payments, paid),
+      onPay: exchange,
       onCancel: () => cart.setPaying(false),
     };
     return h(

@@ -9,9 +9,8 @@ import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, locationMark, orderTitle, statusMark, unitsOf } from "../../shared/orders/labels.js";
 import { isReady } from "../../shared/orders/readiness.js";
 import { excessDepositRefunds } from "../../shared/orders/refunds.js";
-import { call, callOnce, Refused } from "../../ui/api.js";
+import { call, newKey, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
-import { explain } from "../../ui/errors.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { locationName } from "../../ui/locations.js";
@@ -33,7 +32,7 @@ import { previewFee } from "./fee.js";
 import { Exchange } from "./goods.js";
 import { KnownOrderPage } from "./last-known.js";
 import { drawOutcome, outcomeOf, takeOutcome } from "./outcome.js";
-import { OrderPayment } from "./payment.js";
+import { forgetParts, OrderPayment } from "./payment.js";
 import { Cancellation, Correction, HandOver, Refund, Return } from "./steps.js";
 import { Swap } from "./swap.js";
 
@@ -61,6 +60,9 @@ export function OrderPage({ till, id, deposit }) {
   const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id: id } }), [id]);
   const showsLastKnown = useLastKnown(till, load);
   useEffect(() => void (load.data && till.lastKnown.noteOrder(load.data)), [load.data]);
+  // A payment without a response may be booked while the order shows.
+  const awaitsResponse = till.partPayments.unfinished.some((one) => one.id === id && one.sent);
+  useEffect(() => void (load.data && !awaitsResponse && load.reload()), [awaitsResponse]);
   const [chosenStep, setStep] = useState(/** @type {Step | null} */ (deposit ? "deposit" : null));
   // The address keeps the deposit, and a reload must not ask for it twice.
   const isUnpaid = load.data?.status === "CONFIRMED" && load.data.entries.length === 0;
@@ -95,23 +97,22 @@ export function OrderPage({ till, id, deposit }) {
     }
   }
 
-  /** Book the payments in turn, each on the version that the one before has left. @param {Order} order @param {Payment[]} payments @param {Paid[]} paid */
-  async function pay(order, payments, paid) {
+  /** @param {Order} order @param {Payment[]} payments */
+  const requestToPay = (order, payments) => ({
+    ...targetOf(order),
+    key: newKey(),
+    body: { ...(payments.length > 1 ? { payments } : payments[0]), till: till.code },
+  });
+
+  /** @param {Order} order @param {Paid[]} paid @param {import("../offline/part-payments.js").Sent} [request] */
+  async function pay(order, paid, request) {
     let latest = order;
     try {
-      for (const payment of payments.length ? payments : [{}]) {
-        latest = await callOnce("POST", "/orders/{order_id}/payment", {
-          ...targetOf(latest),
-          body: { ...payment, till: till.code },
-        });
-      }
+      latest = await call("POST", "/orders/{order_id}/payment", request);
     } catch (error) {
-      if (latest === order) {
-        return finish(order, Promise.reject(error), "");
-      }
-      openDrawerFor(latest.entries.slice(order.entries.length));
-      return end({ kind: "bad", sentences: [`${t("paid_partly")} ${explain(error)}`] });
+      return finish(order, Promise.reject(error), "");
     }
+    await forgetParts(till, order.order_id);
     openDrawerFor(latest.entries.slice(order.entries.length));
     const sentence = latest.status === "PAID" ? t("paid") : t("deposit_paid", { due: money(latest.due) });
     const outcome = outcomeOf(sentence, latest, order.entries.length);
@@ -143,7 +144,8 @@ export function OrderPage({ till, id, deposit }) {
         creditOwner: order.user_id ?? undefined,
         allowsPart: true,
         isPart,
-        onPay: (payments, _change, paid) => pay(order, isPart ? paid.map(asTaken) : payments, paid),
+        requestOf: (payments, paid) => requestToPay(order, isPart ? paid.map(asTaken) : payments),
+        onPay: (_payments, paid, request) => pay(order, paid, request),
         onCancel,
       },
       h(OrderGoods, { order }),

@@ -1,4 +1,4 @@
-// The payment step of an order or an exchange. The disk keeps its parts until they are sent to the store.
+// The payment step of an order or an exchange. The disk keeps its parts until the store has booked them.
 
 import { orderTitle } from "../../shared/orders/labels.js";
 import { Unanswered } from "../../ui/api.js";
@@ -6,20 +6,33 @@ import { Mistake } from "../../ui/errors.js";
 import { useLoad } from "../../ui/loading.js";
 import { h, useEffect, useRef } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { isMoney } from "../basket/tenders.js";
 import { PaymentStep } from "../payment-step.js";
 
-/** @import { Tender } from "../basket/tenders.js" */
+/** @import { Paid, Payment, Tender } from "../basket/tenders.js" */
+/** @import { Sent } from "../offline/part-payments.js" */
+/** @import { Props } from "../payment-step.js" */
 
 const t = texts("counter");
 
+/** The parts of a booked payment must leave the disk. If that fails, the till asks about them later. @param {import("../till.js").Till} till @param {string} orderId */
+export const forgetParts = (till, orderId) => till.partPayments.forget(orderId).catch(() => {});
+
 /**
- * The children say what is paid for.
- * @param {import("../payment-step.js").Props & { order: import("../../shared/orders/refunds.js").Order, children?: import("../../ui/preact.js").ComponentChildren }} props
+ * The children say what is paid for. `onPay` calls `forgetParts` as soon as the store has booked them.
+ * `requestOf` returns what `onPay` will send, if that can be sent again without a person.
+ * @param {Omit<Props, "onPay"> & { order: import("../../shared/orders/refunds.js").Order, children?: import("../../ui/preact.js").ComponentChildren, requestOf?: (payments: Payment[], paid: Paid[]) => Sent, onPay: (payments: Payment[], paid: Paid[], sent?: Sent) => Promise<unknown> }} props
  */
-export function OrderPayment({ order, children, ...step }) {
+export function OrderPayment({ order, children, requestOf, ...step }) {
   const { order_id: id, number } = order;
   const { till } = step;
-  const stored = useLoad(() => till.partPayments.take(id), [id]);
+  const stored = useLoad(async () => {
+    const payment = await till.partPayments.take(id);
+    if (payment?.sent) {
+      step.onCancel(); // the till's notice says what became of it
+    }
+    return payment;
+  }, [id]);
   const changed = useRef(/** @type {Tender[] | undefined} */ (undefined));
   useEffect(
     () => () => {
@@ -29,9 +42,12 @@ export function OrderPayment({ order, children, ...step }) {
     [id],
   );
 
-  /** Leave the step if another tab has the payment. Tell whether this tab goes on. @param {Tender[]} tenders */
-  async function save(tenders) {
-    const isOwn = await till.partPayments.save({ id, order: { order_id: id, number }, tenders }).catch(() => {
+  /**
+   * Leave the step if another tab has the payment. Tell whether this tab goes on.
+   * @param {Tender[]} tenders @param {{ sent?: Sent, isInDoubt?: boolean }} [state]
+   */
+  async function save(tenders, state) {
+    const isOwn = await till.partPayments.save({ id, order: { order_id: id, number }, tenders, ...state }).catch(() => {
       till.say(t("no_storage"), "bad");
       return true;
     });
@@ -42,19 +58,29 @@ export function OrderPayment({ order, children, ...step }) {
     return isOwn;
   }
 
-  /** The parts leave the disk first, so that a payment that the store has booked never comes back. @type {typeof step.onPay} */
-  async function onPay(...payment) {
-    if (!(await save([]))) {
+  /** The disk knows of the request first, in case the tab closes meanwhile. @type {Props["onPay"]} */
+  async function onPay(payments, _change, paid) {
+    const sent = requestOf?.(payments, paid);
+    if (!(await save(paid, sent ? { sent } : { isInDoubt: true }))) {
       throw new Mistake(t("payment_taken_over"));
     }
     try {
-      return await step.onPay(...payment);
+      await step.onPay(payments, paid, sent);
     } catch (error) {
       if (!(error instanceof Unanswered)) {
-        await save(changed.current ?? stored.data?.tenders ?? []);
+        await keepUnbooked(changed.current ?? stored.data?.tenders ?? []);
+      } else if (sent) {
+        return step.onCancel(); // the till's notice sends it again
       }
       throw error;
     }
+    await keepUnbooked(paid.filter(isMoney)); // the step has ended, so its notice offers to give them back
+  }
+
+  /** It does nothing to parts that were booked, because the disk no longer has them. @param {Tender[]} tenders */
+  async function keepUnbooked(tenders) {
+    const unsent = () => ({ tenders, sent: undefined, isInDoubt: false });
+    await (tenders.length > 0 ? till.partPayments.amend(id, unsent).catch(() => {}) : forgetParts(till, id));
   }
 
   /** @param {Tender[]} tenders */
@@ -72,6 +98,8 @@ export function OrderPayment({ order, children, ...step }) {
       h("h2", null, orderTitle(order)),
       children,
     ),
-    !stored.isLoading && h(PaymentStep, { ...step, tenders: stored.data?.tenders, onTenders, onPay }),
+    !stored.isLoading &&
+      !stored.data?.sent &&
+      h(PaymentStep, { ...step, tenders: stored.data?.tenders, onTenders, onPay }),
   );
 }

@@ -12,6 +12,8 @@ import { money } from "../../ui/formats.js";
 import { Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { isMoney } from "../basket/tenders.js";
+import { listTenders } from "../payment-step.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { Shift } from "../../shared/shift-report.js" */
@@ -63,14 +65,23 @@ export function CashDialog({ kind, shift: { till, shift }, onClose }) {
   );
 }
 
-/** @param {{ shift: Shift, waitingSales: number, onClose: () => unknown, onClosed: () => void }} props */
-export function ClosingDialog({ shift: first, waitingSales, onClose, onClosed }) {
+/**
+ * Money of a half-paid sale is in the drawer but in no shift. It would count as a surplus here, and again in the next one.
+ * @param {{ till: import("../till.js").Till, shift: Shift, onClose: () => unknown, onClosed: () => void }} props
+ */
+export function ClosingDialog({ till, shift: first, onClose, onClosed }) {
+  const { waitingSales } = till;
+  const unbooked = till.partPayments.open.flatMap(({ tenders }) => tenders.filter(isMoney));
+  const halfPaid = unbooked.length > 0 && t("half_paid", { payments: listTenders(unbooked, till.places) });
   const [shift, setShift] = useState(first);
   const form = useForm({ counted: "", left_in_drawer: "", note: "" });
   const path = { till: shift.till, shift: shift.shift };
 
   /** @param {Values} values */
   async function onSubmit({ counted, left_in_drawer, note }) {
+    if (halfPaid) {
+      throw new Mistake(t("finish_first"));
+    }
     const left = left_in_drawer ?? counted;
     if (unitsOf(left) > unitsOf(counted)) {
       return form.fail("left_in_drawer", t("left_too_much"));
@@ -107,6 +118,7 @@ export function ClosingDialog({ shift: first, waitingSales, onClose, onClosed })
     h(
       Form,
       { form, submit: t("compare"), onSubmit, onCancel: onClose, keypad: "decimal" },
+      halfPaid && h(Notice, { kind: "warn" }, halfPaid),
       waitingSales > 0 && h(Notice, { kind: "warn" }, t("sales_wait", { count: waitingSales })),
       h(Field, {
         name: "counted",

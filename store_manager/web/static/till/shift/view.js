@@ -16,6 +16,7 @@ import { texts } from "../../ui/texts.js";
 import { Alarms } from "../alarms.js";
 import { DrawerButton } from "../equipment/view.js";
 import { icon } from "../icons.js";
+import { useLastKnown } from "../offline/known-views.js";
 import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
 import { Receipts } from "./receipts.js";
@@ -106,6 +107,7 @@ function Report({ code, shift }) {
 function OpenShift({ till, code }) {
   const { waitingSales } = till;
   const load = useLoad(async () => (await call("GET", "/tills/{till}", { path: { till: code } })).open_shift, [code]);
+  useLastKnown(till, load); // nothing of a shift is kept, but it loads again when the connection returns
   // A dialog keeps the shift that it was opened for, so that a repeated request can't reach the next shift.
   const [dialog, setDialog] = useState(
     /** @type {{ kind: "FLOAT" | "IN" | "OUT" | "close", shift: Shift } | null} */ (null),
@@ -189,8 +191,8 @@ function OpenShift({ till, code }) {
     dialog &&
       (dialog.kind === "close"
         ? h(ClosingDialog, {
+            till,
             shift: dialog.shift,
-            waitingSales,
             onClose,
             onClosed: () => go("shift", String(dialog.shift.shift)),
           })
