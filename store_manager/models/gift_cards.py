@@ -284,6 +284,8 @@ class CardOperation(StoreModel):
     """The parts of an imported debt, the earliest due date first."""
     payment_reference = hidden(columns.Text())
     """For the payment of a debt or its correction, such as the number of a cheque."""
+    paid_order_ids = hidden(columns.List(columns.UUID))
+    """For the payment of a debt, the sales of the invoice that it names."""
     wrong_method = hidden(columns.Text())
     wrong_rounding = hidden(columns.Decimal())
     """What the CORRECTION of a debt's payment takes off. Its `payout` has what it puts on."""

@@ -31,8 +31,10 @@ NO_BOOKING = ""
 EXEMPTION_KINDS = {"INTRA_EU": "K", "EXPORT": "G", "REVERSE_CHARGE": "AE"}
 """The exemptions that have a category of their own in EN 16931."""
 
-EDITION = 3
+EDITION = 4
 """The form of the page and the XML of new invoices. What would change that of an issued one needs a new edition."""
+THIRD_EDITION = 3
+"""That of version 1.5.0. It has no delivery address, and does not cite the exemption of a small French firm."""
 SECOND_EDITION = 2
 """That of versions 1.3.0 and 1.4.0. It has the page of the first, and lacks the `order_reference` of the third."""
 
@@ -119,6 +121,18 @@ class SaleOfLine(UserType):
 SALE_FIELDS = ("order_id", "order_number", "order_reference", "entry", "revision", "booked_on", "delivered_on")
 
 
+class Destination(UserType):
+    """Where the goods of a sale went, if that is not the buyer's address. `printed` has its lines after the name."""
+
+    name = columns.Text()
+    street = columns.Text()
+    postcode = columns.Text()
+    city = columns.Text()
+    province = columns.Text()
+    country = columns.Text()
+    printed = columns.Text()
+
+
 class InvoiceLine(UserType):
     """Goods on an invoice. `unit_price` buys `price_per` units. It is without tax, as `discount` and `net` are."""
 
@@ -135,6 +149,8 @@ class InvoiceLine(UserType):
     is_service = columns.Boolean()
     sale = columns.UserDefinedType(SaleOfLine)
     """Null unless the invoice is collective."""
+    destination = columns.UserDefinedType(Destination)
+    """Only the first line of a sale has it, because the table is too wide for a further column."""
 
 
 @dataclass(frozen=True)
@@ -159,6 +175,11 @@ class InvoicedSale:
     def slot(self) -> int:
         """The position of the document among those of the order, under which it is pinned and marked."""
         return slot_of(self.entry, self.revision)
+
+    @property
+    def destination(self) -> Destination | None:
+        """Where its goods went, unless that is the buyer's address."""
+        return self.lines[0].destination if self.lines else None
 
     @property
     def total(self) -> Decimal:
@@ -255,6 +276,22 @@ class Invoice(StoreModel):
             return [InvoicedSale.of(self, self.lines)]
         by_order = [list(lines) for _, lines in groupby(self.lines, attrgetter("sale.order_id"))]
         return [InvoicedSale.of(lines[0].sale, lines) for lines in by_order]
+
+    @property
+    def destination(self) -> Destination | None:
+        """Where all its goods went, if that is one place and not the buyer's address."""
+        first, *others = (sale.destination for sale in self.sales)
+        return first if all(other == first for other in others) else None
+
+    @property
+    def destination_country(self) -> str:
+        """The country to which the goods of its first sale went."""
+        return str((self.sales[0].destination or self.buyer).country)
+
+    @property
+    def has_edition_4(self) -> bool:
+        """Whether it has the fourth edition, or a later one."""
+        return (self.edition or 0) > THIRD_EDITION
 
     @property
     def period(self) -> tuple[date, date]:

@@ -21,7 +21,7 @@ from store_manager.errors import Conflict
 from store_manager.http.contexts import store
 from store_manager.http.html import read_texts
 from store_manager.http.shared_fields import write_rate
-from store_manager.models.invoices import CREDIT_NOTE, EDITION, EXEMPTION_KINDS, QUOTE, SECOND_EDITION
+from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE, SECOND_EDITION
 from store_manager.services.orders import invoices, shown_invoices
 
 if TYPE_CHECKING:
@@ -48,6 +48,8 @@ _VAT_SCHEMES = {"AT": 9914, "ES": 9920, "EL": 9933, "HU": 9910, "FR": 9957} | {
 _MAX_XML_PLACES = 2
 _XML_TOLERANCE = 1
 _NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
+_DIRECTION_CONTROLS = re.compile("[\u202a-\u202e\u2066-\u2069]")
+"""In a name or a reference, one of these would reverse the amounts that follow it, also in the text of a mail."""
 
 
 class _Vat(NamedTuple):
@@ -65,7 +67,7 @@ class _VatSum:
 
 def render_present_page(invoice: Invoice, language: str, paper: str | None = None) -> str:
     """Return the page for a customer. After a return, it also says what remains to pay today."""
-    remainder = shown_invoices.Reader(store().timezone).find_remainder(invoice) if invoice.edition == EDITION else None
+    remainder = None if _has_former_page(invoice) else shown_invoices.Reader(store().timezone).find_remainder(invoice)
     return render_page(invoice, language, paper, remainder=remainder)
 
 
@@ -84,10 +86,22 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
         "cancellation": None if invoice.kind == QUOTE else invoices.find_cancellation(invoice),
         "tax_name": lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
     }
-    if invoice.edition in (None, SECOND_EDITION):
+    if _has_former_page(invoice):
         return _render_former_page(invoice, language, paper, contents)
     formats = Formats(language, invoice.currency, invoice.seller.country)
-    return papers.render("invoice", formats, TEXTS[language], paper, rows=_list_rows(invoice), **contents, **more)
+    page = papers.render("invoice", formats, TEXTS[language], paper, rows=_list_rows(invoice), **contents, **more)
+    return _DIRECTION_CONTROLS.sub("", page) if invoice.has_edition_4 else page
+
+
+def _has_former_page(invoice: Invoice) -> bool:
+    return invoice.edition in (None, SECOND_EDITION)
+
+
+def _is_of_small_french_firm(invoice: Invoice) -> bool:
+    """Tell whether a document cites the exemption of a firm below France's VAT threshold, which has no tax number."""
+    return (
+        invoice.has_edition_4 and invoice.seller.country == "FR" and not invoice.seller.tax_number and not invoice.taxes
+    )
 
 
 def _list_rows(invoice: Invoice) -> list[InvoiceLine | InvoicedSale]:
@@ -156,6 +170,8 @@ def render_xml(invoice: Invoice) -> str:
     kind, has_cards = invoice.exemption_kind, any(line.is_gift_card for line in invoice.lines)
     reasons = [None if kind else invoice.exemption, texts["gift_card"] if has_cards else None]
     special = {EXEMPTION_KINDS[kind]: f"{texts[kind]} ({invoice.exemption})"} if kind else {}
+    if is_small_firm := _is_of_small_french_firm(invoice):
+        special = {"E": texts["small_firm"]}
     xml = render_template(
         "invoice.xml",
         invoice=invoice,
@@ -163,6 +179,7 @@ def render_xml(invoice: Invoice) -> str:
         notes=_list_notes(invoice, invoice.language),
         sums=_sum_vat(invoice),
         reasons={"E": "; ".join(filter(None, reasons)), "O": texts["outside_vat"], **special},
+        is_small_firm=is_small_firm,
         process=_name_process(invoice),
         unit_codes=_UNIT_CODES,
         vat_of=partial(_vat_of, invoice),
@@ -177,7 +194,7 @@ def render_xml(invoice: Invoice) -> str:
 
 def _vat_of(invoice: Invoice, line: InvoiceLine) -> _Vat:
     if not invoice.seller.tax_number:
-        return _Vat("O")
+        return _Vat("E" if _is_of_small_french_firm(invoice) else "O")
     tax = next((one for one in invoice.taxes if one.code in (line.taxes or ())), None)
     if line.is_gift_card:  # the standard forbids O beside other categories
         return _Vat("E")
@@ -214,6 +231,8 @@ def _list_notes(invoice: Invoice, language: str) -> list[tuple[str | None, str]]
     texts, notes = TEXTS[language], list[tuple[str | None, str]]()
     if invoice.exemption_kind:
         notes.append((None, texts[invoice.exemption_kind]))
+    if _is_of_small_french_firm(invoice):
+        notes.append((None, texts["small_firm"]))
     if invoice.reductions:
         notes.append((None, texts["reductions"].format(names=", ".join(invoice.reductions))))
     if invoice.note:

@@ -47,7 +47,7 @@ The row itself comes last, because the other steps find their rows by its detail
 """
 
 KEPT = {
-    "invoices": "An issued invoice is a tax record. It keeps its buyer's name, address and numbers.",
+    "invoices": "An issued invoice is a tax record. It keeps its buyer's name, addresses and numbers.",
     "orders": "An order is a tax record. It keeps its customers' ids and group, why they are exempt, and its notes.",
     "order_search_terms": "It finds the kept orders by their notes. It has only digests of the words.",
     "user_order_listing": "It finds the kept orders by the customer's id.",

@@ -28,9 +28,10 @@ from store_manager.services.money import (
     shifts,
 )
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
     from datetime import date
     from decimal import Decimal
 
@@ -119,12 +120,16 @@ def take_payment(
     *,
     digest: str = "",
     reference: str | None = None,
+    order_ids: Sequence[UUID] = (),
 ) -> payouts.Payout:
     """Take a payment towards the debt or what was written off, once for each id. Only cash that clears one is rounded.
 
-    `digest` identifies the request and its caller. Raises `KeyReused`, `RequestInvalid`.
+    It covers the sales of `order_ids` first. `digest` identifies the request and its caller.
+    Raises `KeyReused`, `RequestInvalid`, `UpgradeUnfinished`.
     """
     _require_money(method)
+    if order_ids:
+        upgrades.require_finished("A payment that names its invoice")
     known, settings, call_id = _get(user_id), shop.current(till=till), uuid4()
     payment_references.add(user_id, reference)
     shift, step = shifts.current(till) if till else None, settings.cash_step if methods.is_cash(method) else None
@@ -148,7 +153,11 @@ def take_payment(
             debt_left=max(account.debt - amount, ZERO),
         )
         return CardOperation(
-            kind=CardAction.DEBT_PAYMENT, amount=amount, payout=entry.encode(), payment_reference=reference
+            kind=CardAction.DEBT_PAYMENT,
+            amount=amount,
+            payout=entry.encode(),
+            payment_reference=reference,
+            paid_order_ids=list(order_ids) or None,
         )
 
     done, posting = _book(known, open_items.key_of_payment(payment_id), build)

@@ -70,7 +70,7 @@ class OpenItems(NamedTuple):
 
 
 def derive(history: Sequence[CardOperation]) -> OpenItems:
-    """Replay a history. A refund covers its own sale, and all else the oldest items.
+    """Replay a history. A refund covers its own sale, a payment those of its invoice, and all else the oldest items.
 
     Money pays what is open, and then what was written off. After a sale A of 30 and a sale B of 20:
 
@@ -90,7 +90,7 @@ def derive(history: Sequence[CardOperation]) -> OpenItems:
         if operation.kind == CardAction.WRITE_OFF:
             unused_write_off += operation.owed
         elif operation.payout:  # a payment of the debt, or money that was paid out
-            unused_money += operation.owed
+            unused_money += _pay_named_sales(operation, unsettled)
             if unused_money < 0:  # a credit was paid out, and the payment behind it was undone
                 new_items = [Item(operation, -unused_money, -unused_money)]
                 unused_money = ZERO
@@ -123,6 +123,14 @@ def _refund_own_sale(refund: CardOperation, unsettled: list[Item]) -> Decimal:
     of_sale = [item for item in unsettled if item.source.order_id == refund.order_id]
     left = _move(of_sale, refund.owed, "open", "refunded")
     return _move(of_sale, left, "written_off", "refunded")
+
+
+def _pay_named_sales(payment: CardOperation, unsettled: list[Item]) -> Decimal:
+    """Take a payment off what is open of the sales of its invoice, if it names one. Return what is left."""
+    if not payment.paid_order_ids:
+        return payment.owed
+    named = [item for item in unsettled if item.source.order_id in payment.paid_order_ids]
+    return _move(named, payment.owed, "open", "paid")
 
 
 def _drop_settled(items: list[Item], at: datetime) -> list[Item]:

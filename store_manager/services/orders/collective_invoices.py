@@ -190,6 +190,8 @@ def _list_shared_facts(single: Invoice) -> list[tuple[Misfit, str, str]]:
         facts.append((Misfit.OTHER_TAXES, f"tax {tax.code}", rate))
     if single.exemption:
         facts.append((Misfit.OTHER_TAXES, "tax exemption", single.exemption))
+    if single.exemption_kind == "INTRA_EU":
+        facts.append((Misfit.OTHER_TAXES, "country of delivery", single.destination_country))
     return facts
 
 

@@ -7,8 +7,9 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
+from store_manager.dao import order_addresses as address_rows
 from store_manager.errors import FieldError, InvoiceDetailsMissing, field_error
-from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
+from store_manager.models.invoices import Destination, Invoice, InvoiceLine, InvoiceTax
 from store_manager.models.order_money import read_pricing
 from store_manager.models.parties import ADDRESS, DETAILS, Party
 from store_manager.money import ZERO, minor_unit, round_amount, round_to_step
@@ -107,6 +108,8 @@ def _check_exemption_kind(draft: Invoice) -> None:
     was_delivered_abroad = draft.delivered_on and draft.buyer.country != draft.seller.country
     if draft.exemption_kind == "INTRA_EU" and not was_delivered_abroad:
         raise field_error("exemption_kind", "needs a buyer in another country, and goods that were handed over")
+    if draft.exemption_kind == "INTRA_EU" and draft.destination_country == draft.seller.country:
+        raise field_error("exemption_kind", "must be left out: the delivery address is in the shop's country")
 
 
 def _list_missing_details(draft: Invoice) -> list[str]:
@@ -141,6 +144,19 @@ def describe_letterhead(seller: Party, buyer: Party, settings: Shop) -> dict[str
         "seller_address": addresses.write(seller, buyer.country or seller.country),
         "buyer_address": addresses.write(buyer, seller.country),
     }
+
+
+def find_destination(order: Order, seller: Party, buyer: Party) -> Destination | None:
+    """Return an order's delivery address, unless the buyer has the same one. Without a country, it is domestic."""
+    address = address_rows.find_of(order)
+    if address is None:
+        return None
+    destination = Destination(**{name: address[name] for name in ("name", "province", *ADDRESS)})
+    if all(destination[name].casefold() == (buyer[name] or "").casefold() for name in ADDRESS if destination[name]):
+        return None
+    destination.country = destination.country or seller.country
+    destination.printed = addresses.write(destination, seller.country)
+    return destination
 
 
 def describe(order: Order, items: Sequence[Item], settings: Shop) -> dict[str, Any]:

@@ -45,6 +45,7 @@ from store_manager.models.invoices import (
     INVOICE,
     NO_BOOKING,
     QUOTE,
+    THIRD_EDITION,
     Invoice,
     InvoiceLine,
     InvoicePin,
@@ -63,7 +64,7 @@ from store_manager.services.orders import baskets, invoice_contents, lifecycle, 
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations, shop
-from store_manager.services.system import restores
+from store_manager.services.system import restores, upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -136,7 +137,7 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
         change_id=None,
         revision=(wrong.revision or 0) + 1,
         lines=[_in_next_revision(line) for line in wrong.lines],
-        edition=EDITION if wrong.edition else None,  # the first edition lacks columns of the later ones
+        edition=_choose_edition() if wrong.edition else None,  # the first edition lacks columns of the later ones
         corrects=wrong.number,
         corrects_issued_on=wrong.issued_on,
         due_on=None,
@@ -145,6 +146,11 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
     )
     _require_in_turn(draft)
     return store(draft, timezone)
+
+
+def _choose_edition() -> int:
+    """Return the edition of a new document. A server of 1.5.0 would print one of the fourth with other bytes."""
+    return EDITION if upgrades.is_finished() else THIRD_EDITION
 
 
 def _in_next_revision(line: InvoiceLine) -> InvoiceLine:
@@ -189,6 +195,8 @@ def _draft(
     draft = copy_booking(order, booking, details, settlement, basis)
     if corrected:
         draft = draft.replace(corrects=corrected.number, corrects_issued_on=corrected.issued_on)
+        sale = next(one for one in corrected.sales if one.order_id == order.head.order_id)
+        draft.lines[0].destination = sale.destination
     invoice_contents.require_complete(draft)
     return draft
 
@@ -207,7 +215,7 @@ def copy_booking(
         buyer_order_number=details.buyer_order_number,
         exemption_kind=details.exemption_kind,
         booking=NO_BOOKING,
-        edition=EDITION,
+        edition=_choose_edition(),
         kind=INVOICE if is_sale else CREDIT_NOTE,
         order_id=order.head.order_id,
         order_number=order.number,
@@ -218,6 +226,8 @@ def copy_booking(
         on_account=settlement.on_account,
         note=settings.invoice_note,
     )
+    if is_sale and draft.has_edition_4:
+        draft.lines[0].destination = invoice_contents.find_destination(order, draft.seller, draft.buyer)
     if is_sale and settlement.on_account:
         draft = draft.replace(due_on=accounts.find_due_day(order, booked_on))
     return _complete_draft(draft, order, settlement, basis)

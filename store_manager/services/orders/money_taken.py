@@ -104,11 +104,18 @@ def split_sale(order: Order) -> tuple[Decimal, Decimal]:
     payments = present_payments(order).values()
     as_sold = [order.entries[one.number - 1] for one in payments if _is_on_account(one)]
     charged = sum((one.collected if differs_from_total(order) else one.amount for one in as_sold), ZERO)
+    in_money = _sum_settled(order, payments) - _sum_settled(order, _list_excess_refunds(order))
+    return in_money - excess.sum_in(order, order.entries), charged - sum_excess_to_account(order)
+
+
+def _list_excess_refunds(order: Order) -> list[Entry]:
     refunds = present_refunds(order)
-    paid_back = [refunds[one.number] for one in order.excess_deposit_refunds]
-    charged -= sum(one.amount for one in paid_back if _is_on_account(one))
-    in_money = _sum_settled(order, payments) - _sum_settled(order, paid_back)
-    return in_money - excess.sum_in(order, order.entries), charged
+    return [refunds[one.number] for one in order.excess_deposit_refunds]
+
+
+def sum_excess_to_account(order: Order) -> Decimal:
+    """Return what went back to the account because the deposits were more than the changed order costs."""
+    return sum((one.amount for one in _list_excess_refunds(order) if _is_on_account(one)), ZERO)
 
 
 def split_refund(order: Order, version: int) -> tuple[Decimal, Decimal]:

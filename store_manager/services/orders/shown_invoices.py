@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
+from store_manager.errors import NotFound, field_error
 from store_manager.models.gift_cards import ACCOUNT
 from store_manager.models.invoices import CREDIT_NOTE, INVOICE, PaymentStatus
 from store_manager.money import ZERO
@@ -81,9 +82,10 @@ class Reader:
         charges = self._list_charges(invoice, order)
         uncharged = _sum_uncharged(invoice, order, charges)
         due = uncharged + sum(charge.open for charge in charges)
-        overdue = sum((charge.open for charge in charges if charge.due_on(self._timezone) < self._today), ZERO)
-        if invoice.due_on and str(invoice.due_on) < str(self._today):
-            overdue += uncharged
+        if invoice.due_on:  # the paper's day holds for all its sales, even if the account has an earlier one
+            overdue = due if str(invoice.due_on) < str(self._today) else ZERO
+        else:  # it was paid when it was issued, and that payment was undone
+            overdue = sum((charge.open for charge in charges if charge.due_on(self._timezone) < self._today), ZERO)
         if due:
             status = PaymentStatus.OVERDUE if overdue else PaymentStatus.UNPAID
         elif any(charge.written_off for charge in charges):
@@ -100,6 +102,9 @@ class Reader:
             return None
         charges, notes = self._list_charges(invoice, order), _list_credit_notes(invoice)
         refunded = sum((charge.refunded for charge in charges), ZERO)
+        if refunded:  # the excess of a deposit came back before the sale, and was never invoiced
+            orders = [order, *_read_orders(invoice.sales[1:])]
+            refunded = max(refunded - sum(map(money_taken.sum_excess_to_account, orders)), ZERO)
         if not refunded and not notes:
             return None
         # A write-off is not the buyer's business.
@@ -148,6 +153,21 @@ def _is_refunded(invoice: Invoice, first: Order) -> bool:
     """Tell whether all sales of an invoice were refunded whole."""
     is_whole = money_taken.is_refunded_whole
     return is_whole(first) and all(map(is_whole, _read_orders(invoice.sales[1:])))
+
+
+def list_sales_to_pay(number: str, user_id: UUID) -> list[UUID]:
+    """Return the orders of the invoice that a customer's payment names.
+
+    Raises `RequestInvalid`, `OperationNotAllowed`.
+    """
+    try:
+        invoice = invoices.get(number)
+    except NotFound:
+        raise field_error("invoice", "is not the number of an invoice") from None
+    order = order_rows.find(invoice.order_id)
+    if invoice.kind != INVOICE or invoice.is_cancellation or order is None or order.head.user_id != user_id:
+        raise field_error("invoice", "must be an invoice of this customer")
+    return [sale.order_id for sale in invoice.sales]
 
 
 def mark_cancelled(found: Sequence[ShownInvoice]) -> list[ShownInvoice]:

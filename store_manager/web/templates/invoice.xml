@@ -25,18 +25,22 @@
         <ram:SpecifiedTaxRegistration><ram:ID schemeID="VA">{{ vat_number_of(one) }}</ram:ID></ram:SpecifiedTaxRegistration>
         {%- elif is_seller and one.tax_number %}
         <ram:SpecifiedTaxRegistration><ram:ID schemeID="FC">{{ one.tax_number }}</ram:ID></ram:SpecifiedTaxRegistration>
+        {%- elif is_seller and is_small_firm %}
+        <ram:SpecifiedTaxRegistration><ram:ID schemeID="FC">{{ siren_of(one) or one.business_number }}</ram:ID></ram:SpecifiedTaxRegistration>
         {%- endif %}
 {%- endmacro -%}
-{% macro category(vat) -%}
+{% macro category(vat, reason_code=none) -%}
 <ram:CategoryCode>{{ vat.category }}</ram:CategoryCode>
+{%- if reason_code %}<ram:ExemptionReasonCode>{{ reason_code }}</ram:ExemptionReasonCode>{% endif %}
 {%- if vat.category != "O" %}<ram:RateApplicablePercent>{{ exact(vat.percent) }}</ram:RateApplicablePercent>{% endif %}
 {%- endmacro -%}
 {% macro period(first, last) -%}
 <ram:BillingSpecifiedPeriod><ram:StartDateTime>{{ day(first) }}</ram:StartDateTime><ram:EndDateTime>{{ day(last) }}</ram:EndDateTime></ram:BillingSpecifiedPeriod>
 {%- endmacro -%}
-{% macro note_on(sale) -%}
+{% macro note_on(sale, place) -%}
 <ram:IncludedNote><ram:Content>
 {{- texts.booked_INVOICE.format(day=sale.booked_on, number=sale.order_number) }}{{ " (%s)" % sale.order_reference if sale.order_reference -}}
+{{- ". " ~ texts.delivered_to.format(place=place.name ~ ", " ~ place.printed.replace("\n", ", ")) if place and not invoice.destination -}}
 </ram:Content></ram:IncludedNote>
 {%- endmacro -%}
 {% set net = invoice.lines | sum(attribute="net") -%}
@@ -63,7 +67,7 @@
   <rsm:SupplyChainTradeTransaction>
     {%- for line in invoice.lines %}
     <ram:IncludedSupplyChainTradeLineItem>
-      <ram:AssociatedDocumentLineDocument><ram:LineID>{{ loop.index }}</ram:LineID>{{ note_on(line.sale) if line.sale }}</ram:AssociatedDocumentLineDocument>
+      <ram:AssociatedDocumentLineDocument><ram:LineID>{{ loop.index }}</ram:LineID>{{ note_on(line.sale, line.destination) if line.sale }}</ram:AssociatedDocumentLineDocument>
       <ram:SpecifiedTradeProduct>
         {% if line.sku and not line.is_gift_card %}<ram:SellerAssignedID>{{ line.sku }}</ram:SellerAssignedID>{% endif %}
         <ram:Name>{{ texts.gift_card if line.is_gift_card else line.name }}</ram:Name>
@@ -109,8 +113,20 @@
       {%- endif %}
     </ram:ApplicableHeaderTradeAgreement>
     <ram:ApplicableHeaderTradeDelivery>
-      {%- if invoice.exemption_kind == "INTRA_EU" %}
-      <ram:ShipToTradeParty><ram:PostalTradeAddress><ram:CountryID>{{ invoice.buyer.country }}</ram:CountryID></ram:PostalTradeAddress></ram:ShipToTradeParty>
+      {%- set place = invoice.destination %}
+      {%- if place %}
+      <ram:ShipToTradeParty>
+        <ram:Name>{{ place.name }}</ram:Name>
+        <ram:PostalTradeAddress>
+          {%- if place.postcode %}<ram:PostcodeCode>{{ place.postcode }}</ram:PostcodeCode>{% endif %}
+          <ram:LineOne>{{ place.street }}</ram:LineOne>
+          <ram:CityName>{{ place.city }}</ram:CityName>
+          <ram:CountryID>{{ place.country }}</ram:CountryID>
+          {%- if place.province %}<ram:CountrySubDivisionName>{{ place.province }}</ram:CountrySubDivisionName>{% endif %}
+        </ram:PostalTradeAddress>
+      </ram:ShipToTradeParty>
+      {%- elif invoice.exemption_kind == "INTRA_EU" %}
+      <ram:ShipToTradeParty><ram:PostalTradeAddress><ram:CountryID>{{ invoice.destination_country }}</ram:CountryID></ram:PostalTradeAddress></ram:ShipToTradeParty>
       {%- endif %}
       {%- if (invoice.delivered_on and not invoice.is_collective) or not invoice.edition %}
       <ram:ActualDeliverySupplyChainEvent><ram:OccurrenceDateTime>{{ day(invoice.delivered_on or invoice.booked_on) }}</ram:OccurrenceDateTime></ram:ActualDeliverySupplyChainEvent>
@@ -132,7 +148,7 @@
         <ram:ExemptionReason>{{ reasons[vat.category] }}</ram:ExemptionReason>
         {%- endif %}
         <ram:BasisAmount>{{ money(one.base) }}</ram:BasisAmount>
-        {{ category(vat) }}
+        {{ category(vat, is_small_firm and "VATEX-FR-FRANCHISE") }}
       </ram:ApplicableTradeTax>
       {%- endfor %}
       {%- if invoice.is_collective %}

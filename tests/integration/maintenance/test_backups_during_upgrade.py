@@ -20,6 +20,9 @@ SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)
 WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
+    "gift_cards": {"paid_order_ids"},
+    "type:invoice_line": {"destination"},
+    "type:destination": {"name", "street", "postcode", "city", "province", "country", "printed"},
     **{model.__table_name__: set(model.columns_except()) for model in (MonthClosing, ClosedStock, ClosedMoney)},
 }
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""

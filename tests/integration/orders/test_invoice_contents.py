@@ -373,13 +373,13 @@ def test_staff_of_another_location_cannot_reach_an_invoice_by_its_number(api, mo
     assert api.get(f"/invoices/{invoice['number']}") == invoice
 
 
-@pytest.mark.parametrize(("edition", "of_cancellation"), [(None, None), (2, 3)])
+@pytest.mark.parametrize(("edition", "of_cancellation"), [(None, None), (2, 4), (3, 4)])
 def test_a_cancellation_has_the_latest_edition_unless_its_invoice_has_the_first(api, item, edition, of_cancellation):
     with pytest.MonkeyPatch.context() as planted:
         planted.setattr(invoices, "EDITION", edition)
         wrong = issue(api, api.sell(item))
     documents = [wrong, cancel(api, wrong), issue(api, api.sell(item))]
-    assert [invoices.get(each["number"]).edition for each in documents] == [edition, of_cancellation, 3]
+    assert [invoices.get(each["number"]).edition for each in documents] == [edition, of_cancellation, 4]
 
 
 def test_a_quote_has_the_page_of_the_latest_edition(api, item):

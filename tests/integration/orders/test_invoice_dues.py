@@ -10,6 +10,7 @@ from store_manager.services.requests import paging
 from tests.support.shop.invoices import BUYER, invoicing_shop
 from tests.support.shop.tills import pick
 from tests.support.shop.trade_customers import CARD, ON_ACCOUNT, Trader
+from tests.support.upgrades import unfinished_upgrade
 
 STANDING = "payment_status amount_due amount_overdue"
 
@@ -71,6 +72,45 @@ def test_what_is_due_follows_the_account_through_payments_refunds_and_write_offs
     trader.post(f"{trader.path}/write-offs", {"amount": 2})
     assert standing(trader, first) == ["WRITTEN_OFF", "0.00", "0.00"]
     assert standing(trader, second)[1] == trader.debt() == "23.00"
+
+
+def test_a_payment_covers_the_invoice_that_it_names_and_then_the_oldest_sale(trader):
+    older, named = issue(trader, trader.buy(2)), issue(trader, trader.buy(), trader.buy())
+    path, body = f"{trader.path}/payments", {"amount": "25.00", "method": "CHEQUE", "invoice": f" {named} "}
+    cheque = trader.post(path, body)
+    assert [standing(trader, one)[:2] for one in (older, named)] == [["UNPAID", "21.00"], ["PAID", "0.00"]]
+    trader.request("DELETE", f"{path}/{cheque['payment_id']}")
+    assert [standing(trader, one)[1] for one in (older, named)] == ["23.00", "23.00"]
+    with unfinished_upgrade():
+        assert trader.request("POST", path, body, status=409).json["code"] == "UPGRADE_UNFINISHED"
+
+
+def test_a_payment_can_not_name_what_is_no_invoice_of_its_customer(trader):
+    stranger = Trader(trader.app, trader.till)
+    cancellation = trader.post(f"/invoices/{issue(trader, trader.buy())}/cancellation", {})["number"]
+    for number in ("7", cancellation, issue(stranger, stranger.buy())):
+        refusal = trader.request("POST", f"{trader.path}/payments", CARD | {"amount": 1, "invoice": number}, status=400)
+        assert refusal.json["errors"][0]["param"] == "invoice"
+    assert trader.debt() == "11.50"
+
+
+def test_an_invoice_of_several_sales_is_not_overdue_before_the_day_on_its_paper(trader, travel):
+    trader.call("PUT", trader.path, limit=100, due_days=1)
+    with travel.to(datetime(clocks.now().year + 2, 3, 2, 12)):  # noqa: DTZ001 - naive UTC
+        early = trader.buy()
+        travel.by(days=5)
+        number = issue(trader, early, trader.buy())
+        assert standing(trader, number) == ["UNPAID", "23.00", "0.00"]
+        travel.by(days=2)
+        assert standing(trader, number) == ["OVERDUE", "23.00", "23.00"]
+
+
+def test_the_excess_of_a_deposit_is_no_return_that_awaits_a_credit_note(trader):
+    order = trader.post("/orders", {"items": trader.items(2), "user_id": trader.user_id})
+    trader.on(order, "payment", **ON_ACCOUNT, amount="15.00")
+    trader.on(order, "changes", items=trader.items(1), refund="3.50")
+    page = trader.request("GET", f"/invoices/{issue(trader, order)}.html?lang=en").text
+    assert ("Amount due" in page, "without a credit note" in page, "other changes" in page) == (True, False, False)
 
 
 def test_a_debt_is_due_only_on_the_invoice_that_stands(trader):

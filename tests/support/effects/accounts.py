@@ -2,7 +2,7 @@
 
 from uuid import UUID
 
-from tests.support.effects import Call, case
+from tests.support.effects import Call, Refused, case
 from tests.support.effects.tills import day, open_till
 
 
@@ -34,9 +34,9 @@ def terms(shop):
 def payment(shop):
     open_till(shop)
     vary = {"amount": 2, "method": "CHEQUE", "till": shop.word, "reference": "4712"}
-    return Call(
-        f"{account(shop)}/payments", {"amount": 1, "method": "CARD", "reference": "4711"}, vary, only=tuple(vary)
-    )
+    body = {"amount": 1, "method": "CARD", "reference": "4711"}
+    unknown_invoice = {"invoice": Refused("2020-01-9999", "REQUEST_INVALID")}
+    return Call(f"{account(shop)}/payments", body, vary | unknown_invoice, only=tuple(vary))
 
 
 @case("list_users")

@@ -42,16 +42,16 @@ export const describeAccount = ({ debt, available }) =>
 
 /**
  * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
- * `unpaid` also has what was written off. The form begins with what is due of an invoice, if that is `invoiced`.
+ * `unpaid` also has what was written off. With an `invoice`, the form begins with what is due of it, and pays that first.
  * After a payment, `onDone` replaces `onClose`.
- * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, invoiced?: string, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown }} props
+ * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, invoice?: { number: string, amount_due: string }, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown }} props
  */
-export function PaymentDialog({ account, unpaid = account.debt, invoiced, till: ownTill, onClose, onDone = onClose }) {
+export function PaymentDialog({ account, unpaid = account.debt, invoice, till: ownTill, onClose, onDone = onClose }) {
   const { user_id } = account;
   const debt = Number(account.debt) > 0 ? account.debt : unpaid;
   const tills = ownTill === undefined ? (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]) : [];
-  const isPartOfDebt = Number(invoiced) < Number(debt);
-  const amount = isPartOfDebt ? decimalInput(invoiced) : "";
+  const isPartOfDebt = Number(invoice?.amount_due) < Number(debt);
+  const amount = isPartOfDebt ? decimalInput(invoice?.amount_due) : "";
   const form = useForm({ amount, method: "CASH", till: tills[0] && (deviceTill() ?? tills[0][0]) });
   const [done, setDone] = useState(/** @type {{ payment: Payment, change: bigint } | null} */ (null));
 
@@ -72,9 +72,13 @@ export function PaymentDialog({ account, unpaid = account.debt, invoiced, till: 
       method,
       reference: reference || undefined,
       till: till ?? undefined,
+      invoice: invoice?.number,
     };
     const payment = await callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }).catch(
-      explainChangedDebt,
+      (error) => {
+        const mustWait = error instanceof Refused && error.code === "UPGRADE_UNFINISHED";
+        return explainChangedDebt(mustWait ? new Mistake(t("pay_at_customer")) : error);
+      },
     );
     if (till && till === deviceTill()) {
       openDrawerFor([body]);

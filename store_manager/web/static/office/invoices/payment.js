@@ -29,6 +29,6 @@ export function PayInvoice({ invoice, reload }) {
   }
   return [
     h(Action, { run: open }, texts("accounts")("take_payment")),
-    account && h(PaymentDialog, { account, invoiced: invoice.amount_due, onClose }),
+    account && h(PaymentDialog, { account, invoice, onClose }),
   ];
 }
