@@ -7,7 +7,7 @@ recovery books a payout whose process died.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from decimal import Decimal  # noqa: TC003 - entries read their annotations at run time
+from decimal import Decimal
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 

@@ -20,9 +20,9 @@ from uuid import UUID
 
 from store_manager.database import context
 from store_manager.money import decimal_places
-from store_manager.services.indexes import sold_lines
+from store_manager.services.indexes import sales_sums, sold_lines
 from store_manager.services.indexes.periods import DAY
-from store_manager.services.indexes.sales_sums import SAFE_LEVELS, Reading, Span, Subject
+from store_manager.services.indexes.sales_sums import Reading, Span, Subject
 from store_manager.services.indexes.sales_totals import MONEY_PLACES, Dimension, to_money, to_time
 from store_manager.services.reports import costed_spans
 from store_manager.services.reports.costed_spans import CostedSpan
@@ -137,7 +137,7 @@ class CostOfSales:
             return kept.groups
         lines = reading.read_whole(subject, list(span.periods))
         groups = self.sum_lines(lines.totals, by)
-        if lines.is_final and context.current().read_level in SAFE_LEVELS:
+        if lines.is_final and context.current().read_level in sales_sums.SAFE_LEVELS:
             hashes = {product: self._hash_costs(product, first, last) for product in _list_tracked(lines.totals)}
             costed_spans.keep(key, CostedSpan(dict(groups), hashes))
         return groups

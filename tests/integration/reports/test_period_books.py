@@ -76,6 +76,7 @@ def api(settings, database):
 def read_page(api, year, location="all"):
     page = api.get(f"/journal/period?{year}&location={location}")
     assert page.pop("revenues_agree"), page
+    assert page.pop("late_stock") is None
     taxes = {one["code"]: Decimal(one["total"]) for one in page.pop("taxes")}
     return taxes | {name: Decimal(one) for name, one in page.items() if name not in ("from", "to", "currency")}
 

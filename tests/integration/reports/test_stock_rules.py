@@ -206,9 +206,9 @@ def test_setting_moving_and_clearing_the_last_day_of_set_up_changes_open_periods
 
 
 def test_the_set_up_ends_at_midnight_in_the_time_zone_of_the_main_location(shop):
-    shop.api.call("PATCH", "/locations/main", timezone="America/Vancouver")
+    shop.api.call("PATCH", "/locations/main", timezone="America/Los_Angeles")
     shop.play("The set-up ends on 28 December. Receive 10 at 4")
-    shop.travel.by(hours=19, minutes=50)  # 23:52 in Vancouver
+    shop.travel.by(hours=19, minutes=50)  # 23:52 in Los Angeles
     shop.play("Count 12")
     shop.travel.by(minutes=10)
     shop.play("Count 15")

@@ -11,6 +11,7 @@ import pytest
 
 from docs.postman import generate
 from store_manager.app import create_app
+from store_manager.dao import metadata as metadata_rows
 from store_manager.services.events import watermark
 from store_manager.services.mail.sending import Sender
 from store_manager.services.recovery import recovery
@@ -73,7 +74,8 @@ def list_changes(saved, made):
     return list(islice(unified_diff(before, after, lineterm="", n=1), 40))
 
 
-def test_the_files_have_the_examples_with_the_responses_of_a_new_store(settings, database):
+def test_the_files_have_the_examples_with_the_responses_of_a_new_store(settings, database, monkeypatch):
+    monkeypatch.setattr(metadata_rows, "find_creation_time", lambda: OPENING_TIME)
     keyspaces.forget_deletions(database)  # they would hide rows with the older times of this store
     keyspaces.reset(database)
     load_sample()
