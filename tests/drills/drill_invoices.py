@@ -194,6 +194,25 @@ def test_the_rules_accept_one_invoice_of_exempt_sales_that_are_paid(api, find_fa
         assert_accepted(api, find_faults, invoice_together(api, sales, exemption_kind=kind))
 
 
+def test_the_rules_accept_one_delivery_address_and_several(api, find_faults):
+    site = {"name": "Site <1>", "street": "3, quai Vert", "city": "Bruxelles", "country": "BE"}
+    places = (site | {"postcode": "1000", "province": "Brabant"}, site, site | {"city": "Gand"})
+    with invoicing_shop():
+        user_id = open_account(api, **GERMAN, tax_exemption="Article 262 du CGI")
+        orders = [api.place(new_item("10.00"), user_id=user_id, address=place) for place in places]
+        first, *others = (api.on(api.on(order, "payment", **ON_ACCOUNT[0]), "fulfilment") for order in orders)
+        assert_accepted(api, find_faults, api.on(first, "invoices", exemption_kind="INTRA_EU"))
+        assert_accepted(api, find_faults, invoice_together(api, others, exemption_kind="INTRA_EU"))
+
+
+@pytest.mark.parametrize("buyer", [BUYER | {"business_number": "987654321"}, GERMAN])
+def test_the_rules_accept_the_invoice_of_a_small_french_firm(api, find_faults, buyer):
+    with invoicing_shop(None, tax_number=None):
+        invoice = api.on(api.sell(new_item("10.00")), "invoices", buyer=buyer)
+        assert "VATEX-FR-FRANCHISE" in xml_of(api, invoice)
+        assert_accepted(api, find_faults, invoice)
+
+
 def test_the_rules_accept_goods_that_are_not_handed_over(api, find_faults):
     with invoicing_shop():
         api.on(order := api.place(new_item()), "payment", method="CARD")

@@ -183,7 +183,7 @@ def render_xml(invoice: Invoice) -> str:
         process=_name_process(invoice),
         unit_codes=_UNIT_CODES,
         vat_of=partial(_vat_of, invoice),
-        vat_number_of=lambda party: invoice.seller.tax_number and _find_vat_number(invoice, party),
+        vat_number_of=lambda party: (invoice.seller.tax_number or is_small_firm) and _find_vat_number(invoice, party),
         vat_schemes=_VAT_SCHEMES if invoice.edition else {},
         siren_of=partial(_find_siren, invoice),
         money=lambda value: f"{value:.2f}",
