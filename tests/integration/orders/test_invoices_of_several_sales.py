@@ -93,7 +93,7 @@ def test_a_month_on_account_has_one_invoice_with_the_taxes_that_were_booked(api,
         *("Due date | 27 March 2041", "Period | 4 March 2041 to 20 March 2041", "Your order | PO 7"),
         f"Sale {sales[0]['number']} of 4 March 2041, Site <4> · $0.99 including taxes",
         f"Sale {sales[3]['number']} of 20 March 2041, $32.40 including taxes",
-        *("Total before tax | $29.46", "VAT 20% on $29.46 | $5.91", "Total (CAD) | $35.37"),  # 20 % would be 5.89
+        *("Total before tax | $29.46", "VAT 20% on $29.46, rounded for each sale | $5.91", "Total (CAD) | $35.37"),  # 20 % would be 5.89
         *("Paid | $1.50", "Amount due | $33.87", "Discounts: Trade"),
     ]
     assert [line for line in lines_of(api, invoice) if line in expected] == expected

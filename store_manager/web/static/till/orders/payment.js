@@ -6,7 +6,6 @@ import { Mistake } from "../../ui/errors.js";
 import { useLoad } from "../../ui/loading.js";
 import { h, useEffect, useRef } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { isMoney } from "../basket/tenders.js";
 import { PaymentStep } from "../payment-step.js";
 
 /** @import { Paid, Payment, Tender } from "../basket/tenders.js" */
@@ -68,17 +67,18 @@ export function OrderPayment({ order, children, requestOf, ...step }) {
       await step.onPay(payments, paid, sent);
     } catch (error) {
       if (!(error instanceof Unanswered)) {
-        await keepUnbooked(changed.current ?? stored.data?.tenders ?? []);
-      } else if (sent) {
+        await keepUnbooked();
+      } else if (sent && paid.length > 0) {
         return step.onCancel(); // the till's notice sends it again
       }
       throw error;
     }
-    await keepUnbooked(paid.filter(isMoney)); // the step has ended, so its notice offers to give them back
+    await keepUnbooked(); // the step may have ended because a colleague has changed the order
   }
 
-  /** It does nothing to parts that were booked, because the disk no longer has them. @param {Tender[]} tenders */
-  async function keepUnbooked(tenders) {
+  /** It does nothing to parts that were booked, because the disk no longer has them. */
+  async function keepUnbooked() {
+    const tenders = changed.current ?? stored.data?.tenders ?? [];
     const unsent = () => ({ tenders, sent: undefined, isInDoubt: false });
     await (tenders.length > 0 ? till.partPayments.amend(id, unsent).catch(() => {}) : forgetParts(till, id));
   }
