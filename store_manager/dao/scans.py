@@ -81,7 +81,7 @@ ORDER_COLUMNS = (
         "stock_version",
     ),
     *("reference", "line_note", "indexes_payments", "customer_set_at", "has_late_points", "web_shop"),
-    *("stock_values", "sku", "name", "customer_changes", "note"),
+    *("stock_values", "sku", "name", "customer_changes", "note", "points_follow_kept"),
 )
 """The columns of an order that the audit checks."""
 

@@ -292,6 +292,11 @@ class OrderRow(VersionedModel):
     """
     stock_version = hidden(columns.BigInt())
     """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
+    points_follow_kept = hidden(columns.Boolean())
+    """Whether a refund leaves the order the points that its kept goods earn. Null if the order predates that rule.
+
+    Only the first line has it, because another static column would make a late column (`schema.late_columns`).
+    """
 
     @property
     def as_sold(self) -> OrderRow:

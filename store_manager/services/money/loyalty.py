@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.models.order_money import AppliedLoyaltyRule, Entry, EntryKind, FlagKind
 from store_manager.models.orders import CARD_NOT_LOADED
-from store_manager.money import ZERO, minor_unit
+from store_manager.money import ZERO, minor_unit, round_amount
 from store_manager.services.money import excess, methods
 
 if TYPE_CHECKING:
@@ -78,13 +78,14 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
 
     A change of nothing is left out. With 1 point for each 1.00, and without taxes:
 
-        booking            refunded so far  points that these would earn  change
-        a sale of 10.50                                                     0.10
-        a refund of 2.50              2.50                             2   -0.02
-        a refund of 0.40              2.90                             2
-        a refund of 7.60             10.50                           all   -0.08
+        booking            goods that are kept  points that these earn  change
+        a sale of 10.50                  10.50                      10    0.10
+        a refund of 2.60                  7.90                       7   -0.03
+        a refund of 0.40                  7.50                       7
+        a refund of 7.50                  0.00                       0   -0.07
     """
     rule = order.terms.points_rule
+    currency = order.head.currency
     if rule is None:
         return []
     last_payment = next((entry for entry in order.entries if entry.completes), None)
@@ -94,16 +95,19 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
         last_payment = replace(last_payment, at=order.head.customer_set_at, till=None, shift=None)
     earning_payments = {entry.number: entry for entry in order.entries if _earns(entry)}
     paid, paid_net = _find_paid_for_goods(order, earning_payments)
-    earned = _value_of_points(paid_net, rule, order.head.currency)
+    earned = _value_of_points(paid_net, rule, currency)
     earner_id = next((one.former_id for one in order.customer_changes if one.moves_points), order.head.user_id)
     changes = [Change(last_payment, earned, earner_id)]
     kept = earned
     for so_far in _sum_refunds((*order.entries[last_payment.number :], *planned), earning_payments):
         if so_far.amount >= paid:
             still_earned = ZERO
-        else:
-            reversed_value = _value_of_points(Fraction(so_far.net), rule, order.head.currency)
-            still_earned = min(max(earned - reversed_value, ZERO), kept)
+        elif order.head.points_follow_kept:
+            kept_net = round_amount(paid_net, currency) - so_far.net  # rounded as the taxes of the refunds are
+            still_earned = _value_of_points(Fraction(kept_net), rule, currency)
+        else:  # the rule of 1.5.0, by which the cards and the journal have this order's points
+            still_earned = earned - _value_of_points(Fraction(so_far.net), rule, currency)
+        still_earned = min(max(still_earned, ZERO), kept)
         changes.append(Change(so_far.last_entry, still_earned - kept, order.head.user_id))
         kept = still_earned
     return [change for change in changes if change.amount and change.user_id]

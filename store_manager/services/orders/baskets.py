@@ -30,6 +30,7 @@ from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.orders import promotion_lines
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 from store_manager.utils import parallel
 
@@ -242,6 +243,7 @@ def build_order(
         quote_id=basket.quote.quote_id if basket.quote else None,
         web_shop=callers.web_shop(),
         indexes_payments=True,
+        points_follow_kept=upgrades.is_finished() or None,
         reached={OrderStatus.PENDING: at},
         reached_by={OrderStatus.PENDING: made_by} if made_by else {},
         version=FIRST_VERSION,

@@ -20,6 +20,7 @@ SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)
 WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
+    "orders": {"points_follow_kept"},
     "gift_cards": {"paid_order_ids"},
     "type:invoice_line": {"destination"},
     "type:destination": {"name", "street", "postcode", "city", "province", "country", "printed"},

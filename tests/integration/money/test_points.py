@@ -15,6 +15,7 @@ from tests.support.crashes import CrashError
 from tests.support.shop import shops
 from tests.support.shop.cards import Books, audit
 from tests.support.shop.tills import TillClient, configured_shop, pick
+from tests.support.upgrades import unfinished_upgrade
 
 POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}
 
@@ -266,3 +267,15 @@ def test_two_payments_that_were_planned_at_once_leave_the_held_points(regular, m
     regular.buy(items=[regular.items(1)[0] | {"unit_price": "1000.00"}], sold_at=f"{clocks.now().isoformat()}Z")
     monkeypatch.setattr(held_points, "read_free_value", lambda _: Decimal(50))  # the other one has spent these since
     regular.buy(1, POINTS, status=409)
+
+
+def test_an_order_from_before_the_upgrade_keeps_its_rule_and_passes_the_audit_beside_a_newer_one(regular):
+    def buy_two_for_1_20():
+        return regular.buy(items=[item | {"unit_price": "0.60"} for item in regular.items(2)])
+
+    with unfinished_upgrade():
+        older = buy_two_for_1_20()
+    newer = buy_two_for_1_20()
+
+    assert [regular.take_back(order)["points"]["taken_back"] for order in (older, newer)] == [0, 10]
+    assert (regular.points(), regular.audit(older, newer)) == (10, [])

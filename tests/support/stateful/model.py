@@ -103,15 +103,15 @@ class Earning:
     earned: int = 0
     kept: int = 0
     unrefunded: int = 0
-    refunded_net: int = 0
+    kept_net: int = 0
 
     def after(self, refunds, taxes):
         """Return what is left after these refunds, which are triples of a payment, an account and an amount."""
         shares = [spread(tax, [amount for *_, amount in refunds]) for tax in taxes.values() if refunds]
         own = [(index, amount) for index, (payment, _, amount) in enumerate(refunds) if payment.account != POINTS]
         unrefunded = self.unrefunded - sum(amount for _, amount in own)
-        net = self.refunded_net + sum(amount - sum(parts[index] for parts in shares) for index, amount in own)
-        kept = min(max(self.earned - net // 100 * POINTS_PER_100_CENTS, 0), self.kept) if unrefunded > 0 else 0
+        net = self.kept_net - sum(amount - sum(parts[index] for parts in shares) for index, amount in own)
+        kept = min(max(net // 100 * POINTS_PER_100_CENTS, 0), self.kept) if unrefunded > 0 else 0
         return Earning(self.earned, kept, unrefunded, net)
 
 
@@ -470,7 +470,8 @@ class Shop:
     def _earn(self, order):
         paid, net = order.goods - order.paid_in_points, order.goods - sum(line.taxes.total() for line in order.lines)
         earned = net * paid // (order.goods or 1) // 100 * POINTS_PER_100_CENTS
-        order.earning = Earning(earned, earned, paid)
+        rounded_net = (2 * net * paid + order.goods) // (2 * order.goods or 1)
+        order.earning = Earning(earned, earned, paid, rounded_net)
         self.book("loyalty_costs", POINTS, earned)
 
     def pay(self, order, body):

@@ -21,6 +21,7 @@ from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.reports import accounting
 from store_manager.services.shop import presets, shop
 from store_manager.services.shop.values import Rate, Shop, Tax, TaxClass
+from store_manager.services.system import upgrades
 
 CENT = Decimal("0.01")
 CUSTOMER = User(user_id=UUID(int=7))
@@ -32,6 +33,7 @@ class Customer:
     def __init__(self, monkeypatch):
         self.value, self.settings = Decimal(0), None
         monkeypatch.setattr(shop, "current", lambda **_: self.settings)
+        monkeypatch.setattr(upgrades, "is_finished", lambda: True)
         monkeypatch.setattr(conditional, "apply", lambda *_: True)
         monkeypatch.setattr(points, "read_value", lambda _: self.value)
         monkeypatch.setattr(held_points, "read_held_value", lambda _: Decimal(0))
@@ -76,10 +78,29 @@ def test_points_follow_the_net_amount_and_go_back_in_whole_steps(customer):
     order = customer.buy(lines, lambda _: [Tender("CARD")])
     assert (order.head.order_total, loyalty.summarise(order).earned) == (Decimal("23.35"), 2)
 
-    for product, refund, taken_back in ((1, "5.33", 0), (1, "5.33", 1), (2, "10.66", 2)):
+    for product, refund, taken_back in ((1, "5.33", 1), (1, "5.33", 1), (2, "10.66", 2)):
         order = customer.take_back(order, product)
         assert (order.entries[-1].amount, loyalty.summarise(order).taken_back) == (Decimal(refund), taken_back)
         assert customer.value == (2 - taken_back) * CENT
+
+
+@pytest.mark.parametrize(("kept", "returned", "points_left"), [("1.00", "99.00", 0), ("100.00", "99.00", 100)])
+def test_a_return_leaves_the_points_that_the_kept_goods_earn(customer, kept, returned, points_left):
+    customer.settings = Shop(loyalty=LoyaltyRule(points=100, per=Decimal(100)))
+    order = customer.buy([(1, Decimal(kept), 1), (2, Decimal(returned), 1)], lambda _: [Tender("CARD")])
+    customer.take_back(order, 2)
+    assert customer.value == points_left * CENT
+
+
+def test_kept_goods_of_exactly_one_step_keep_their_point_however_the_taxes_were_rounded(customer):
+    customer.settings = Shop.from_json(presets.expand({"preset": "ontario"}, "CAD"))
+    customer.settings.loyalty = LoyaltyRule(points=1, per=Decimal(10))
+    for cents in range(1, 30):
+        customer.value = cents * CENT
+        tenders = [Tender(methods.POINTS, amount=customer.value), Tender("CARD")]
+        order = customer.buy([(1, Decimal(10), 3)], lambda _, tenders=tenders: tenders)
+        summary = loyalty.summarise(customer.take_back(customer.take_back(order, 1), 1))
+        assert (summary.earned, summary.taken_back) == (2, 1), cents
 
 
 @pytest.mark.slow
