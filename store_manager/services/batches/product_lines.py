@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import batched
 from typing import TYPE_CHECKING, Any
 
-from store_manager.errors import Conflict, field_error
+from store_manager.errors import Conflict, StoreError, field_error
 from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import changeable_columns
@@ -27,7 +28,7 @@ from store_manager.services.stock import balances
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterable, Mapping
     from uuid import UUID
 
     from store_manager.services.batches.kinds import Batch
@@ -36,6 +37,9 @@ if TYPE_CHECKING:
 
 BASE_SKU = "pack_of_sku"
 """The field of a pack's line that names a base product which may not exist yet."""
+
+SWITCHES_AT_ONCE = 100
+"""How many switches of the tracking share one reading of the open orders. Meanwhile, no order can have the products."""
 
 
 @dataclass(frozen=True)
@@ -108,9 +112,8 @@ class ProductKind(ResourceKind[Product]):
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
         super().plan(lines)
-        switching = {line.planned_id: line for line in lines if line.problem is None and _switches_tracking(line)}
-        for product_id, error in ordered_products.find_tracking_errors(switching).items():
-            switching[product_id].note_error(error)
+        switching = [line for line in lines if line.problem is None and _switches_tracking(line)]
+        _refuse(switching, ordered_products.find_tracking_errors(_list_new_tracking(switching)))
         product_stocks.plan_counts(lines)
 
     def do_all(self, batch: Batch, lines: list[Line]) -> None:
@@ -121,11 +124,23 @@ class ProductKind(ResourceKind[Product]):
         new = [line for line in creating if not _lacks_base(line)]
         not_created = new_products.create_all(batch, new)
         steps.act_on_each(list(filter(_has_branches_to_count, new)), partial(_count_at_branches, batch))
-        super().do_all(batch, not_created + existing)
+        super().do_all(batch, not_created + [line for line in existing if not _switches_tracking(line)])
+        self._do_switches(batch, list(filter(_switches_tracking, existing)))
         steps.act_on_each(waiting_packs, partial(self._create_pack, batch))
         for line in creating:
             if line.outcome == LineOutcome.REFUSED:  # its draft and the stock of that draft stay, but are no product
                 line.product_id = None
+
+    def _do_switches(self, batch: Batch, lines: list[Line]) -> None:
+        """Do the lines that switch the tracking of their products, unless an order has come since the plan."""
+        for some in batched(lines, SWITCHES_AT_ONCE, strict=False):
+            try:
+                with ordered_products.switching(_list_new_tracking(some)) as errors:
+                    _refuse(some, errors)
+                    super().do_all(batch, [line for line in some if line.planned_id not in errors])
+            except StoreError as error:
+                for line in some:
+                    line.note_error(error)
 
     def prepare(self, batch: Batch, lines: list[Line]) -> None:
         """Prepare the new values, and then the counts, which need the new cost and minimum."""
@@ -171,7 +186,11 @@ class ProductKind(ResourceKind[Product]):
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""
         if _switches_tracking(line) and self._has_new_tracking(line):
-            ordered_products.require_switchable(line.planned_id)
+            with ordered_products.switching_one(line.planned_id, tracked=(line.before or {})["tracked"]):
+                return self._undo(batch, line)
+        return self._undo(batch, line)
+
+    def _undo(self, batch: Batch, line: Line) -> str:
         changes_only_values = not (product_stocks.list_planned_locations(line) or restored_products.is_planned(line))
         if line.before is not None and changes_only_values:
             return super().undo(batch, line)
@@ -212,6 +231,18 @@ class ProductKind(ResourceKind[Product]):
 
 def _switches_tracking(line: Line) -> bool:
     return "tracked" in (line.before or {})
+
+
+def _list_new_tracking(lines: Iterable[Line]) -> dict[UUID, bool]:
+    return {line.planned_id: (line.after or {})["tracked"] for line in lines}
+
+
+def _refuse(lines: Iterable[Line], errors: Mapping[UUID, StoreError]) -> None:
+    """Refuse the lines of the products that have an error."""
+    for line in lines:
+        if error := errors.get(line.planned_id):
+            line.note_error(error)
+            line.outcome = LineOutcome.REFUSED
 
 
 def _lacks_base(line: Line) -> bool:

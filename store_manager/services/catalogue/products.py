@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -319,9 +320,9 @@ def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Pr
     Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `OrdersOpen`.
     """
     shop.require_known(changes)
-    if "tracked" in changes and changes["tracked"] != get(product_id).tracked:
-        ordered_products.require_switchable(product_id)
-    return row_changes.change(PRODUCTS, product_id, rules.complete(changes, is_new=False), version)
+    is_switch = "tracked" in changes and changes["tracked"] != get(product_id).tracked
+    with ordered_products.switching_one(product_id, tracked=changes["tracked"]) if is_switch else nullcontext():
+        return row_changes.change(PRODUCTS, product_id, rules.complete(changes, is_new=False), version)
 
 
 def prepare_change(product: Product, changes: dict[str, Any]) -> PreparedChange[bool] | None:

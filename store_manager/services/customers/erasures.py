@@ -1,7 +1,8 @@
 """Erases a customer.
 
 1. Write an intent, and mark the customer's row. From here on, any process can finish the erasure.
-2. Close the account, so that no till can charge it. If a sale came first, remove the mark and stop: the limit stays.
+2. Stop the payments of open orders that are under way; later ones see the mark. Then close the account, so that no till
+   can charge it. If a payment or a sale came first, remove the mark and stop: the limit stays.
 3. Make the row DELETED, which hides the customer.
 4. Take the steps of `personal_data.ERASED`. The last one empties the row, and removes the mark.
 
@@ -15,10 +16,12 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import conditional
+from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
-from store_manager.errors import Contended, CustomerOwes, OutcomeUnknown
+from store_manager.errors import Contended, CustomerOwes, OrderStateConflict, OutcomeUnknown
 from store_manager.models.claims import ResourceState
 from store_manager.models.intents import Scope
+from store_manager.models.orders import OPEN_STATUSES
 from store_manager.models.users import ERASURE_MARK
 from store_manager.services.access import callers
 from store_manager.services.customers import personal_data
@@ -33,6 +36,8 @@ from store_manager.services.unique_values import lookups
 if TYPE_CHECKING:
     from uuid import UUID
 
+    from store_manager.models.orders import Order
+
 
 def erase(user_id: UUID, version: int | None) -> None:
     """Erase a customer who still has this version; None accepts any. It also finishes an interrupted erasure.
@@ -43,6 +48,7 @@ def erase(user_id: UUID, version: int | None) -> None:
     _mark(user_id, version)
     finish(user_id)
     if USERS.read(user_id).state != ResourceState.DELETED:
+        _require_no_money_held(user_id)
         raise CustomerOwes("The customer's debt has just changed.")
 
 
@@ -68,8 +74,43 @@ def _mark(user_id: UUID, version: int | None) -> None:
 
 def _require_no_money_held(user_id: UUID) -> None:
     """Raise `OrdersOpen` if the customer has paid for goods that have not left. Nobody could tell whose they are."""
-    if paid := [order for order in open_orders.find_of_customer(user_id) if order.paid > order.paid_back]:
+    if paid := [order for order in open_orders.find_of_customer(user_id) if _holds_money(order)]:
         raise open_orders.orders_open_error("The shop holds this customer's money for open orders.", paid)
+
+
+def _holds_money(order: Order) -> bool:
+    return order.paid > order.paid_back
+
+
+def require_payable(order: Order) -> None:
+    """Raise `OrderStateConflict` if the erasure of an order's customer has begun. Ask after reading the order."""
+    user = user_rows.find(order.head.user_id, serial=True) if order.head.user_id else None
+    if user and (user.erasure_begun_at or user.state == ResourceState.DELETED):
+        message = (
+            "The customer of this order is erased, so it takes no payment. "
+            "Remove or replace the customer with PUT /orders/{order_id}/customer, or cancel the order."
+        )
+        raise OrderStateConflict(message, order_status=order.head.status)
+
+
+def _stop_payments(user_id: UUID) -> bool:
+    """Make the payments fail that have not seen a customer's mark; return False if an open order holds money."""
+    return all(_fence_unpaid(order.head.order_id, user_id) for order in open_orders.find_of_customer(user_id))
+
+
+def _fence_unpaid(order_id: UUID, user_id: UUID) -> bool:
+    """Move the version of a customer's unpaid order on; return False if the order is open and holds money."""
+    for _ in conditional.attempts():
+        order = order_rows.find(order_id, serial=True)
+        if order is None or order.head.user_id != user_id or order.head.status not in OPEN_STATUSES:
+            return True
+        if order.entries:
+            return not _holds_money(order)
+        if not order.head.settled:  # the call that was to settle it can't do that after the fence
+            Intent(Scope.CHANGING, order_id, clocks.now()).write()
+        if order_rows.fence(order):
+            return True
+    raise OutcomeUnknown("The erasure has begun, but is not finished; send the request again.")
 
 
 def finish(user_id: UUID) -> bool:
@@ -84,7 +125,7 @@ def finish(user_id: UUID) -> bool:
                 erase_from_tables(user)
             return True
         with callers.acting_for(user.erasure_begun_by):
-            if user.erasure_begun_at and _close_account(user_id):
+            if user.erasure_begun_at and _stop_payments(user_id) and _close_account(user_id):
                 USERS.update(user, {"state": ResourceState.DELETED})
             elif user_rows.change(user, dict.fromkeys(ERASURE_MARK)):  # the new version also keeps a late mark out
                 return True

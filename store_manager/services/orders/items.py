@@ -35,7 +35,7 @@ from store_manager.models.order_money import LinePricing, read_pricing
 from store_manager.models.orders import MAX_ROWS, Order, OrderRow, OrderStatus
 from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
-from store_manager.services.catalogue import packs
+from store_manager.services.catalogue import ordered_products, packs
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.documents import promises
 from store_manager.services.documents.intents import Intent
@@ -148,7 +148,9 @@ def _change_lines(
     intent.write(others=change_log.additions_of_order(head.order_id, at, made_by) if entries else ())
     outcomes.locate(f"/orders/{head.order_id}")
     order_listings.add_search_terms(Order((head.replace(line_note=None), *lines)))
-    if more:
+    ordered_before = order.demand
+    of_new_products = [line for line in lines if line.product_id not in ordered_before]
+    if more or of_new_products:
         # 2. Begin the change: the order is not settled from now on. New lines have no units yet, but tell which
         # products may be reserved.
         new_lines = [_without_units(line) for line in lines[len(order.lines) :]]
@@ -156,6 +158,10 @@ def _change_lines(
         if begun is None:
             parallel.run_in_background(intent.withdraw)
             return None
+        if ordered_products.has_switch(of_new_products):
+            settling.apply_effects(begun, more)
+            message = "The tracking of a product has just been switched. Nothing was changed: send the request again."
+            raise OrderStateConflict(message, order_status=head.status)
         # 3. Reserve the additional units.
         if short := reservations.change(begun, more, made_by, order.location, allow_short=allow_short):
             if settling.apply_effects(begun, more):

@@ -119,14 +119,19 @@ def claim_quote(order: Order, decide: Decide) -> Order | None:
     """
     try:
         quote_claims.claim(order)
-    except QuoteStateConflict:
-        by = order.name_for(OrderStatus.PENDING)
-        rejected = order_rows.change_status(order, OrderStatus.REJECTED, at=clocks.now(), by=by, settled=False)
-        if rejected is None:
-            return resume(order, decide)
-        settling.ensure_settled(rejected)
-        raise
+    except QuoteStateConflict as error:
+        return give_up(order, error, decide)
     return None
+
+
+def give_up(order: Order, error: StoreError, decide: Decide) -> Order:
+    """Reject a PENDING order and raise this error. If another call has changed it first, it goes on as `resume`."""
+    by = order.name_for(OrderStatus.PENDING)
+    rejected = order_rows.change_status(order, OrderStatus.REJECTED, at=clocks.now(), by=by, settled=False)
+    if rejected is None:
+        return resume(order, decide)
+    settling.ensure_settled(rejected)
+    raise error
 
 
 def reject(

@@ -15,8 +15,9 @@ from store_manager import clocks
 from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
-from store_manager.errors import ReferenceInvalid
+from store_manager.errors import OrderGivenUp, ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, Order, OrderStatus
+from store_manager.services.catalogue import ordered_products
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import (
     addresses,
@@ -137,6 +138,9 @@ def _reserve_and_confirm(
         return pending.reject(order, short, again, is_listed=seems_available)
     if not seems_available:
         add_to_listings()
+    if ordered_products.has_switch(order.lines, may_be_old=found is None):
+        error = OrderGivenUp("The tracking of a product has just been switched; nothing was ordered.")
+        return pending.give_up(order, error, again)
     sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
     # 4. Confirm the order. From here on it is placed.
     confirmed = order_rows.change_status(order, OrderStatus.CONFIRMED, at=clocks.now(), by=made_by, settled=True)

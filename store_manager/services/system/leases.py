@@ -15,10 +15,13 @@ from store_manager.dao import leases as lease_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
 TERM_S = 10
 EXTENSIONS_PER_TERM = 3
+
+_ANYBODY = UUID(int=1)
+"""The holder of every announcement."""
 
 
 @contextmanager
@@ -55,6 +58,23 @@ def take_over(name: str, holder: UUID, term_s: int) -> bool:
     if lease_rows.extend(name, holder, term_s) or lease_rows.acquire(name, holder, term_s):
         return False
     return lease_rows.take(name, holder, term_s)
+
+
+def announce(name: str, term_s: int) -> bool:
+    """Let every process see a name for a term, and return whether it is new. Like `claim`, it needs the database."""
+    if lease_rows.extend(name, _ANYBODY, term_s):
+        return False
+    return lease_rows.acquire(name, _ANYBODY, term_s)
+
+
+def withdraw(name: str) -> None:
+    """End an announcement before its term is over."""
+    lease_rows.release(name, _ANYBODY)
+
+
+def is_any_announced(names: Iterable[str]) -> bool:
+    """Tell whether one of these names is announced."""
+    return lease_rows.is_any_held(names)
 
 
 def _acquire(name: str, holder: UUID) -> bool:

@@ -106,7 +106,7 @@ def test_a_service_is_sold_and_returned_without_stock(api):
 
 
 def test_tracking_that_was_switched_off_during_an_order_strands_no_reservation(api, monkeypatch):
-    monkeypatch.setattr(ordered_products, "require_switchable", lambda _: None)  # version 1.4.0 has left such orders
+    monkeypatch.setattr(ordered_products, "find_tracking_errors", lambda _: {})  # version 1.4.0 has left such orders
     product = create(api, 5)
     order = api.place(one(product))
     api.call("PATCH", url(product), tracked=False, price=1)

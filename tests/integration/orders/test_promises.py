@@ -8,8 +8,10 @@ import pytest
 from store_manager.dao import mails as mail_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.services.catalogue import ordered_products, products
 from store_manager.services.documents import open_orders, promises
 from store_manager.services.till_records.records import Record
+from store_manager.services.unique_values import row_changes
 from tests.support import stories
 from tests.support.servers.mail_servers import SENDER, with_settings
 from tests.support.shop.locations import chain_of_shops
@@ -241,3 +243,62 @@ def test_the_mail_goes_only_once_the_order_is_ready_and_says_what_is_due(shop, a
     text = mail_rows.find(UUID(mail["mail_id"])).text_body
     assert f"{shop.name} | 2" in text
     assert f"Il reste {order['total'].replace('.', ',')}" in text
+
+
+def switch_by_patch(shop, tracked):
+    return shop.send("PATCH", shop.path, tracked=tracked).json.get("code")
+
+
+def switch_by_batch(shop, tracked):
+    line = shop.batch("products", {"sku": shop.sku, "tracked": tracked})["lines"][0]
+    return line["problem"]["code"] if line["outcome"] == "refused" else None
+
+
+@pytest.mark.parametrize("switch", [switch_by_patch, switch_by_batch])
+@pytest.mark.parametrize("tracked", [False, True])
+def test_a_switch_of_the_tracking_and_a_simultaneous_order_never_both_pass(shop, before, switch, tracked):
+    shop.call("PATCH", shop.path, tracked=not tracked)
+    codes = []
+
+    def try_switch():
+        codes.append(switch(shop, tracked))
+
+    before(order_rows, "change_status", try_switch)  # the order is listed, and has seen no switch
+    order = shop.order_of(1)
+    shop.call("DELETE", f"/orders/{order['order_id']}")
+    before(ordered_products, "switching", lambda: codes.append(shop.order_of(1)["order_id"]))  # after a batch's plan
+    try_switch()
+    shop.call("DELETE", f"/orders/{codes.pop(1)}")
+    assert codes == ["ORDERS_OPEN", "ORDERS_OPEN"]
+
+    before(order_rows, "insert", try_switch)  # the order has read the product
+    assert shop.order_of(1, status=503)["code"] == "ORDER_GIVEN_UP"
+    assert (codes[-1], shop.get(shop.path)["tracked"], shop.shortages("main")) == (None, tracked, [])
+
+    before(row_changes, "change", lambda: shop.order_of(1, status=503))  # the switch has found no order
+    shop.call("PATCH", shop.path, tracked=not tracked)
+    assert shop.order_of(1)["status"] == "CONFIRMED"
+
+
+@pytest.mark.parametrize("tracked", [False, True])
+def test_a_switch_and_a_simultaneous_change_of_items_never_both_pass(shop, before, tracked):
+    shop.call("PATCH", shop.path, tracked=not tracked)
+    other = item(new_goods(), 1)
+    first, second = (shop.place(other, allow_short=True) for _ in range(2))
+
+    before(order_rows, "change_lines", lambda: numbers_in(shop.call("PATCH", shop.path, tracked=tracked, status=409)))
+    shop.edit(first, other, shop.units(1))
+    shop.edit(first, other)
+
+    before(order_rows, "begin_increase", lambda: shop.call("PATCH", shop.path, tracked=tracked))
+    path, items = f"/orders/{second['order_id']}/items", [other, shop.units(1)]
+    assert shop.call("PUT", path, items=items, allow_short=True, status=409)["code"] == "ORDER_STATE_CONFLICT"
+    assert shop.shortages("main") == []
+
+
+def test_a_switch_that_an_older_release_has_let_through_can_be_undone(shop):
+    order = shop.on(shop.order_of(1), "payment")
+    row_changes.change(products.PRODUCTS, UUID(shop.product_id), {"tracked": False}, None)
+    assert ordered_products.has_switch(order_rows.find(UUID(order["order_id"])).lines, may_be_old=True)
+    shop.call("PATCH", shop.path, tracked=True)
+    assert shares_in(shop.receive(1)) == [(order["number"], 1, False)]

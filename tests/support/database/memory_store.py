@@ -16,6 +16,7 @@ from store_manager.models.claims import ResourceState
 from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.models.stocks import Action, OperationState, StockMovement
+from store_manager.services.catalogue import ordered_products
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import busy_days, change_plans, order_listings, sales_sums
 from store_manager.services.money import books
@@ -69,6 +70,7 @@ class MemoryStore:
         for name in ("change_status", "add_handover", "begin_increase", "change_lines", "fence", "mark_settled"):
             planted.setattr(order_rows, name, self.on_version(getattr(order_rows, name)))
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))
+        planted.setattr(ordered_products, "has_switch", lambda *_, **__: False)
         planted.setattr(address_rows, "list_all", lambda _: [])
         planted.setattr(product_rows, "find_many", self.find_products)
         planted.setattr(reservations, "_run_operations", self.change_stocks)
