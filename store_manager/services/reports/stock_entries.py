@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from dataclasses import dataclass, replace
+from functools import cache, partial
 from itertools import takewhile
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
@@ -106,6 +107,7 @@ class _Moves:
             for row in valuation_rows.find_closed(accounts.closed_months, [product_id], "costs")
         }
         self._open = _Known(valuations.find_costs([product_id], basis)[product_id], self._state.version)
+        self._find_closed_costs = cache(partial(accounts.find_closed_costs, product_id))
         self._days_with_surplus = {entry.day for entry, _ in account.entries if entry.figure is Figure.SURPLUSES}
         self._since = _start_of(accounts.first, accounts)
 
@@ -148,11 +150,13 @@ class _Moves:
         return bool(known and is_own and version <= known.version and (move.units or move.paid))
 
     def _value(self, move: Move) -> Decimal | None:
-        costs = (self._find_known(move.day) or self._open).costs
+        known = self._find_known(move.day) or self._open
+        costs = known.costs
         if costs.first is None:
             return None
-        is_of_earlier_month = move.sold_on and move.sold_on < move.day.replace(day=1)
-        return shown_values.value_move(move, self._open.costs if is_of_earlier_month else costs, self._basis)
+        if move.sold_on and known is not self._open:  # a closed month has only its own costs
+            costs = self._find_closed_costs(move.sold_on.replace(day=1)) or costs
+        return shown_values.value_move(move, costs, self._basis)
 
 
 def _describe(movement: Movement, move: Move, value: Decimal | None, accounts: Accounts) -> Line:

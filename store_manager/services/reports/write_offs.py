@@ -84,13 +84,17 @@ def _describe(
 ) -> Iterator[tuple[StockPlace, WriteOff]]:
     found = accounts.read(product_ids, locations)
     costs = valuations.find_costs(incoming.keys() & product_ids, accounts.basis)
+
+    def value_lost(product_id: UUID, day: date, units: int) -> Valued:
+        known = accounts.find_closed_costs(product_id, day) or costs[product_id]
+        return Valued(units, accounts.basis.value(units, known.on(day)))
+
     lines = {}
     for place in (StockPlace(product_id, location) for product_id in product_ids for location in locations):
         account = found[place.product_id].get(place.location)
         losses = _sum_losses(accounts, account)
         lost_incoming = [
-            Valued(units, accounts.basis.value(units, costs[place.product_id].on(day)))
-            for day, units in incoming.get(place.product_id, {}).items()
+            value_lost(place.product_id, day, units) for day, units in incoming.get(place.product_id, {}).items()
         ]
         if losses or any(one.units for one in lost_incoming):
             by_cause = {cause: _sum(losses.get(cause, [])) for cause in _CAUSES}

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.services.valuation.packing import Books
-    from store_manager.services.valuation.rules import Entry
+    from store_manager.services.valuation.rules import Costs, Entry
 
 
 class Balances(NamedTuple):
@@ -52,7 +52,7 @@ class Accounts:
         self._read_closings()
 
     def _read_closings(self) -> None:
-        closings = closing_rows.list_valid()
+        self._closings = closings = closing_rows.list_valid()
         self.closing = closings[-1] if closings else None
         self.has_open_days = self.closing is None or self.last > self.closing.last_day
         self.closed_months: list[tuple[UUID, date]] = []
@@ -80,6 +80,13 @@ class Accounts:
             for location, books in packing.unpack_books(text, wanted).items():
                 parts[product_id][location].append(books)
         return {key: {location: self._join(some) for location, some in found.items()} for key, found in parts.items()}
+
+    def find_closed_costs(self, product_id: UUID, day: date) -> Costs | None:
+        """Return the costs with which a day's month was closed; None if it is open, or the product had no books yet."""
+        month = day.replace(day=1)
+        months = [(one.closing_id, month) for one in self._closings if one.first_month <= month <= one.month]
+        rows = valuation_rows.find_closed(months, [product_id], "costs")
+        return packing.unpack_costs(rows[0].costs) if rows else None
 
     def _join(self, parts: list[Books]) -> Account:
         opening = parts[0].opening

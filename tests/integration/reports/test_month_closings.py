@@ -25,7 +25,7 @@ from tests.support.database import keyspaces
 from tests.support.hledger import hledger
 from tests.support.plugins.times import at
 from tests.support.shop.locations import add_location, limit_caller
-from tests.support.shop.purchasing import item, new_goods, purchase
+from tests.support.shop.purchasing import item, new_goods, purchase, transfer
 from tests.support.shop.sale_items import pick
 from tests.support.shop.stock_api import Stockroom
 from tests.support.shop.tills import configured_shop
@@ -159,6 +159,26 @@ def test_any_late_booking_is_a_correction_and_a_repeated_one_stays_where_it_is(a
     for per in ("day", "document"):
         lines = [pick(line, "date account debit") for line in api.lines(f"{JANUARY}&per={per}")]
         assert lines == [("2020-01-01", "loyalty_costs", "4.00"), ("2020-01-01", "loyalty_points", "0.00")]
+
+
+def test_the_write_offs_of_a_closed_month_keep_the_cost_of_goods_that_never_arrived(api, travel):
+    add_location("north")
+    transfer(api, item(api.lamp, 2)).sent().post("closing")
+    go_to(travel, "02-01")
+    api.close("2020-01")
+    api.bought.post("freight", freight=10)
+    [at_source] = api.get(f"/stocks/reports/write-offs?{JANUARY}&location=main")["write_offs"]
+    [at_destination] = api.get(f"/stocks/reports/write-offs?{JANUARY}&location=north")["write_offs"]
+    assert (at_source["value"], at_destination["lost_incoming_value"]) == ("10.00", "10.00")
+
+
+def test_a_closed_return_keeps_the_cost_that_its_sale_had_in_an_earlier_month(api, travel):
+    api.on(api.sell_lamp(sold_at=NEW_YEARS_EVE), "returns", items=[item(api.lamp, 1)])
+    go_to(travel, "02-01")
+    api.close("2020-01")
+    api.bought.post("freight", freight=10)
+    url = f"/stocks/reports/roll-forward/movements?{JANUARY}&product_id={item(api.lamp, 1)['product_id']}"
+    assert [pick(line, "reason value") for line in api.get(url)["movements"]] == [("RETURNED", "5.00")]
 
 
 def test_a_branch_in_another_time_zone_closes_its_own_days(api, travel):
