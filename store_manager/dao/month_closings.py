@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 _LIST = prepare(MonthClosing.objects.filter(book=BOOK))
 _INSERT = prepare(MonthClosing.objects.if_not_exists().insert())
 _INSERT_MONEY = prepare(ClosedMoney.objects.insert())
+_DELETE_MONEY = prepare(ClosedMoney.objects.filter(**params("closing_id", "location")).delete(), at_start=False)
 _LIST_MONEY = prepare(
     ClosedMoney.objects.filter(**params("closing_id", "location"), day__gte=param("first"), day__lte=param("last"))
 )
@@ -57,6 +58,14 @@ def insert_money(row: ClosedMoney) -> None:
     Consistency: the write level. Idempotent. Partition: (closing_id, location).
     """
     _INSERT_MONEY.run(row)
+
+
+def delete_money(closing_id: UUID, location: str) -> None:
+    """Delete a location's sums of a closing that will never be valid.
+
+    Consistency: the write level. Idempotent. Partition: (closing_id, location).
+    """
+    _DELETE_MONEY.run(closing_id=closing_id, location=location)
 
 
 def list_money(closing_id: UUID, location: str, first: date, last: date) -> list[ClosedMoney]:

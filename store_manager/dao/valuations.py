@@ -41,6 +41,9 @@ _FIND_CLOSED = {
 }
 _FIND_CLOSED[WHOLE] = prepare(_BUCKET)
 _INSERT_CLOSED = prepare(ClosedStock.objects.insert())
+_DELETE_CLOSED = prepare(
+    ClosedStock.objects.filter(closing_id=param(), month=param(), bucket__in=param("buckets")).delete(), at_start=False
+)
 
 
 def find_many(product_ids: Iterable[UUID], column: str | None = None) -> dict[UUID, Valuation]:
@@ -102,3 +105,11 @@ def insert_closed(row: ClosedStock) -> None:
     Consistency: the write level. Idempotent. Partition: (closing_id, month, bucket).
     """
     _INSERT_CLOSED.run(row.replace(bucket=_bucket_of(row.product_id)))
+
+
+def delete_closed(closing_id: UUID, month: date) -> None:
+    """Delete a month of a closing that will never be valid.
+
+    Consistency: the write level. Idempotent. Partitions: each (closing_id, month, bucket).
+    """
+    _DELETE_CLOSED.run(closing_id=closing_id, month=month, buckets=list(range(BUCKETS)))

@@ -2,12 +2,13 @@
 
 Invariant: a valid closing has all its rows, and follows the valid closing before it.
 
-A closing writes its rows under a new id, and last of all takes the next number of the log. So a crash or a race leaves
-only rows that nobody reads.
+A closing writes its rows under a new id, and last of all takes the next number of the log. So a crash leaves only
+rows that nobody reads.
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from datetime import date, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
@@ -20,7 +21,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.database import context
-from store_manager.errors import Conflict, Contended, NotFound, ReportNotReady
+from store_manager.errors import Conflict, Contended, DatabaseUnavailable, NotFound, ReportNotReady, StoreError
 from store_manager.models.changes import CHANGED, LOCATION
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, next_month
@@ -36,6 +37,8 @@ from store_manager.services.valuation import closed_stock, packing, valuations
 from store_manager.services.valuation.bases import Basis
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from datetime import tzinfo
     from decimal import Decimal
     from uuid import UUID
 
@@ -154,34 +157,52 @@ def _try_to_close(month: date, number: int, made_by: str | None) -> MonthClosing
         number=number,
         action=ClosingAction.CLOSED,
         closing_id=uuid4(),
+        first_month=former.first_open_day if former else month,
         month=month,
         made_by=made_by,
         currency=basis.currency,
         timezone=str(basis.timezone),
         set_up_days=dict(basis.set_up_days),
     )
-    with outcomes.preparing():
-        first_of_money = closed_money.store(closing.closing_id, former, closing.last_day, timezones)
-        first_of_stock = _store_stock(closing, former, basis)
-        if first_of_stock is None:
-            return None
-        closing.first_month = former.first_open_day if former else min(first_of_money, first_of_stock)
-        closing.made_at = clocks.now()
-        if not closed_money.has_all_bookings(closing, timezones):  # the stock may have a sale that the money lacks
-            return None
+    try:
+        with outcomes.preparing():
+            is_whole = _store_rows(closing, former, basis, timezones)
+    except StoreError:
+        _delete_rows(closing, timezones)
+        raise
     outcomes.locate("/journal/closings")
-    return closing if closing_rows.insert(closing) else None
+    if is_whole and closing_rows.insert(closing):
+        return closing
+    _delete_rows(closing, timezones)
+    return None
 
 
-def _store_stock(closing: MonthClosing, former: MonthClosing | None, basis: Basis) -> date | None:
-    """Store each product's months. Return the earliest one, or None if the `former` closing is no longer the newest."""
-    earliest: date = closing.month
+def _store_rows(closing: MonthClosing, former: MonthClosing | None, basis: Basis, timezones: dict[str, tzinfo]) -> bool:
+    """Store a closing's rows, and give it its `first_month` and its time.
+
+    Return False if the `former` closing is no longer the newest, or a late booking came between.
+    """
+    first_of_money = closed_money.store(closing.closing_id, former, closing.last_day, timezones)
+    closing.first_month = min(closing.first_month, first_of_money)
     for product_ids in valuations.scan_product_ids():
         for valued in valuations.refresh(product_ids, basis):
             if valued.row.closing_id != (former.closing_id if former else None):
-                return None
-            earliest = min(earliest, closed_stock.store(valued, closing.closing_id, former, closing.month))
-    return earliest
+                return False
+            first_of_stock = closed_stock.store(valued, closing.closing_id, former, closing.month)
+            closing.first_month = min(closing.first_month, first_of_stock)
+    closing.made_at = clocks.now()
+    return closed_money.has_all_bookings(closing, timezones)  # the stock may have a sale that the money lacks
+
+
+def _delete_rows(closing: MonthClosing, locations_of_money: Iterable[str]) -> None:
+    """Delete the rows of a closing that has failed, so that its repeats can't fill the disk."""
+    with suppress(DatabaseUnavailable), outcomes.preparing():
+        for location in locations_of_money:
+            closing_rows.delete_money(closing.closing_id, location)
+        month = closing.first_month
+        while month <= closing.month:
+            valuation_rows.delete_closed(closing.closing_id, month)
+            month = next_month(month)
 
 
 def reopen(closing_id: UUID) -> None:

@@ -12,8 +12,10 @@ from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import month_closings as closing_rows
+from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import GracePeriod, Severity
 from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
+from store_manager.models import ClosedMoney, ClosedStock
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import month_closings
@@ -198,6 +200,31 @@ def test_a_branch_in_another_time_zone_closes_its_own_days(api, travel):
     assert audit() == []
 
 
+def list_stored_closing_ids():
+    return {row.closing_id for model in (ClosedMoney, ClosedStock) for row in model.objects.all()}
+
+
+def test_a_closing_that_fails_again_and_again_leaves_no_rows(api, travel, monkeypatch):
+    store = closed_stock.store
+    stored = []
+
+    def fail_at_the_second_product(*arguments):
+        if stored:
+            raise DatabaseUnavailable("A movement can't be read.")
+        stored.append(store(*arguments))
+        return stored[0]
+
+    with at(datetime.fromisoformat("2019-12-11T12:00")):
+        api.adjust(item(new_goods(), 1), 1)
+    go_to(travel, "02-01")
+    monkeypatch.setattr(closed_stock, "store", fail_at_the_second_product)
+    for _ in range(2):
+        stored.clear()
+        api.close("2020-01", 503)
+        assert stored == [date(2019, 12, 1)]
+    assert list_stored_closing_ids() == set()
+
+
 def test_a_sale_that_arrives_during_a_closing_is_closed_with_its_cost(api, monkeypatch):
     store, late = closed_stock.store, [NEW_YEARS_EVE]
 
@@ -208,8 +235,9 @@ def test_a_sale_that_arrives_during_a_closing_is_closed_with_its_cost(api, monke
         return earliest
 
     monkeypatch.setattr(closed_stock, "store", store_then_sell)
-    month_closings.close(date(2019, 12, 1))
+    closing, _ = month_closings.close(date(2019, 12, 1))
     assert pick(api.page(DECEMBER), "revenue cost_of_sales") == ("500.00", "25.00")
+    assert list_stored_closing_ids() == {closing.closing_id}
 
 
 def test_of_two_closings_at_once_one_counts(api, monkeypatch):
@@ -224,6 +252,7 @@ def test_of_two_closings_at_once_one_counts(api, monkeypatch):
     closing, is_new = month_closings.close(date(2019, 12, 1))
     assert not is_new
     assert [UUID(one["closing_id"]) for one in api.get(CLOSINGS)["closings"]] == [closing.closing_id]
+    assert list_stored_closing_ids() == {closing.closing_id}
 
 
 def test_a_reopening_is_listed_keeps_the_former_figures_and_gives_corrections_their_own_day(api, travel):
