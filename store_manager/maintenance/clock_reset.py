@@ -18,6 +18,7 @@ from store_manager.services.events import webhooks
 from store_manager.services.money.journal import FIRST_TIME
 from store_manager.services.orders import corrections
 from store_manager.services.recovery import recovery
+from store_manager.services.reports import month_closings
 from store_manager.services.system import backup_records
 
 if TYPE_CHECKING:
@@ -46,6 +47,7 @@ def reset_derived_data(database: Database, latest: datetime) -> None:
     supplier_names.read_again()
     backup_records.announce_repair(0)
     with callers.as_service():
+        month_closings.reopen_premature()
         for key in keys.list_all():
             if key.kind in (LINK, ENROLMENT) and key.created_at > now:
                 keys.revoke(key)

@@ -20,7 +20,7 @@ from store_manager.models.month_closings import ClosedMoney
 from store_manager.services.indexes import periods
 from store_manager.services.money import journal
 from store_manager.services.requests import long_reports
-from store_manager.services.shop import locations, regions
+from store_manager.services.shop import locations, regions, shop
 from store_manager.settings import in_use
 
 if TYPE_CHECKING:
@@ -35,6 +35,7 @@ if TYPE_CHECKING:
 
 def list_timezones() -> dict[str, tzinfo]:
     """Return the time zone of each location, and that of `ALL`."""
+    shop.current()  # a command may not have read the store's time zone yet
     timezones = locations.list_timezones(regions.timezone_of(in_use.get()))
     return timezones | {ALL: timezones[MAIN]}
 

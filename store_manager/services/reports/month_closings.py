@@ -220,6 +220,14 @@ def reopen(closing_id: UUID) -> None:
     raise Contended("Other months were closed or reopened meanwhile.")
 
 
+def reopen_premature() -> None:
+    """Reopen the closings of months that are not over, which only a clock that was ahead can have made."""
+    running_month = find_running_month()
+    for closing in reversed(closing_rows.list_valid(serial=True)):
+        if closing.month >= running_month:
+            reopen(closing.closing_id)
+
+
 def _try_to_reopen(closed: MonthClosing, log: list[MonthClosing]) -> bool:
     newest = _list_valid(log)[0]
     if newest.closing_id != closed.closing_id:

@@ -8,18 +8,20 @@ import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
+from store_manager.dao import caches
 from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit.findings import GracePeriod, Severity
 from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
 from store_manager.models import ClosedMoney, ClosedStock
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import month_closings
-from store_manager.services.shop import locations
+from store_manager.services.shop import locations, shop
 from store_manager.services.system import restores
 from store_manager.services.upkeep import automatic_closings
 from store_manager.services.valuation import closed_stock
@@ -283,6 +285,26 @@ def test_a_reopening_is_listed_keeps_the_former_figures_and_gives_corrections_th
         ("400.00", "30.00", True),
     ]
     assert api.sales(f"{JANUARY}&per=document") == []
+
+
+def test_a_reset_of_the_clock_reopens_the_months_that_are_not_over(api, database):
+    with at(datetime.fromisoformat("2020-03-02T12:00")):
+        for month in ("2019-12", "2020-01", "2020-02"):
+            api.close(month)
+        latest = clocks.now()
+    clock_reset.reset_derived_data(database, latest)
+    api.sell_lamp()
+    assert api.get(CLOSINGS)["closed_until"] == "2019-12-31"
+    assert pick(api.page(JANUARY), "revenue cost_of_sales provisional") == ("100.00", "5.00", True)
+
+
+def test_a_reset_of_the_clock_keeps_a_month_that_is_over_in_the_time_zone_of_the_store(api, database, travel):
+    shop.change({"chosen_timezone": "Pacific/Auckland"})
+    go_to(travel, "01-31T13:00")
+    api.close("2020-01")
+    caches.forget()  # the reset runs before any server
+    clock_reset.reset_derived_data(database, clocks.now())
+    assert api.get(CLOSINGS)["closed_until"] == "2020-01-31"
 
 
 def test_reports_and_files_of_open_days_say_that_they_are_provisional(api):
