@@ -253,7 +253,7 @@ class Product(UniqueModel):
 
     @property
     def estimated_cost(self) -> Decimal | None:
-        """Its known cost. The ledger, the margins and the reports use it for units that have no other cost."""
+        """Its known cost. It is the first cost of its stock, and that of its sales while it is not tracked."""
         return self.purchase_cost if self.cost is None else self.cost
 
     def price_at(self, at: datetime) -> Decimal:

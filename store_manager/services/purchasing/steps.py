@@ -264,7 +264,7 @@ def _has_room_for(consignment: Consignment, plan: Plan) -> bool:
 
 
 def _count_requested_rows(consignment: Consignment) -> int:
-    """Return how many rows requests have added. The amendments of a transfer don't count: a replay writes those."""
+    """Return how many rows requests have added. A transfer's amendments don't count: version 1.5.0 wrote those."""
     is_transfer = bool(consignment.head.source)
     if is_transfer:
         return len([row for row in consignment.rows if not row.corrects])

@@ -1,6 +1,6 @@
 """When each past upgrade was finished. These times are data: they tell by which release's rules a row was written.
 
-Audits and replays of costs choose their rules by them. Nothing waits for them, because every store that is served
+Audits and the valuation choose their rules by them. Nothing waits for them, because every store that is served
 has passed all these upgrades. `store_manager.schema.conversion` records the times that a store lacks.
 """
 

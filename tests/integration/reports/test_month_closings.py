@@ -20,6 +20,8 @@ from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
 from store_manager.models import ClosedMoney, ClosedStock
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.money import bookings, journal
+from store_manager.services.orders import imported_sales
+from store_manager.services.orders.imported_sales import PastItem, PastSale
 from store_manager.services.reports import month_closings
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import restores
@@ -183,6 +185,16 @@ def test_a_closed_return_keeps_the_cost_that_its_sale_had_in_an_earlier_month(ap
     api.bought.post("freight", freight=10)
     url = f"/stocks/reports/roll-forward/movements?{JANUARY}&product_id={item(api.lamp, 1)['product_id']}"
     assert [pick(line, "reason value") for line in api.get(url)["movements"]] == [("RETURNED", "5.00")]
+
+
+def test_a_sale_that_is_imported_into_a_closed_month_keeps_its_date_and_changes_no_books(api):
+    api.close("2019-12")
+    sku = api.get(f"/products/{item(api.lamp, 1)['product_id']}")["sku"]
+    past = PastSale("F-1", datetime.fromisoformat("2019-12-05T12:00"), (PastItem(sku, Decimal(1), Decimal(90)),))
+    imported_sales.add(imported_sales.find(past)[0], past, "CAD")
+    names = "sales_report_revenue imported_sales revenue cost_of_sales"
+    assert pick(api.page(DECEMBER), names) == ("490.00", "-90.00", "400.00", "20.00")
+    assert pick(api.page(JANUARY), names) == ("0.00", "0.00", "0.00", "0.00")
 
 
 def test_a_branch_in_another_time_zone_closes_its_own_days(api, travel):
