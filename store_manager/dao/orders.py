@@ -35,6 +35,9 @@ FIRST_ROWS = 32
 LINE_COLUMNS = tuple(name for name, column in OrderRow._columns.items() if not column.static)  # noqa: SLF001 - no public way
 """The columns of a single line; the others are static and belong to the whole order."""
 
+FIRST_LINE_COLUMNS = ("points_follow_kept", "entry_links", "old_order_id", "old_version")
+"""Those of them that belong to the whole order, although they are not static."""
+
 line_values = attrgetter(*LINE_COLUMNS)
 
 ROWS = VersionedRows(
@@ -90,6 +93,10 @@ _SET_EDIT = prepare(OrderRow.objects.filter(order_id=param()).update(edit_id=par
 """Likewise only sent in such a batch."""
 _SET_PROMISES = prepare(OrderRow.objects.filter(order_id=param()).update(promises=param()))
 """Likewise."""
+_FIRST_LINE = OrderRow.objects.filter(order_id=param(), line=param())
+_SET_LINKS = prepare(_FIRST_LINE.update(entry_links=param()))
+"""Likewise."""
+_RELINK = prepare(_FIRST_LINE.iff(version=param()).update(entry_links=param()))
 _SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
 _SETTLE_SALE = prepare(OrderRow.objects.filter(order_id=param()).timestamp(param()).update(settled=True))
 
@@ -298,6 +305,7 @@ def change_lines(
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
+    lines = [lines[0].replace(**{name: getattr(order.head, name) for name in FIRST_LINE_COLUMNS}), *lines[1:]]
     others = [
         _replace_line(line)
         for line, before in zip_longest(lines, order.lines)
@@ -339,6 +347,15 @@ def set_promises(order: Order, promises: Sequence[tuple[UUID, datetime, int]], *
     """
     order = order.replace(promises=[tuple(one) for one in promises])
     return _advance(order, {"updated_at": at}, {}, others=[_SET_PROMISES.part(order.head)])
+
+
+def set_links(order: Order) -> bool:
+    """Store this copy's links, and keep the version. Return whether the order still had the version that was read.
+
+    Consistency: LWT on `version`. Idempotent. Partition: (order_id).
+    """
+    head = order.head
+    return conditional.apply(lambda: _RELINK.run(head, if_version=head.version), lambda: False)
 
 
 def overwrite(stored: Order, later: Order) -> bool:
@@ -409,6 +426,9 @@ def _advance(
     if head.entries or unstored != after.entries:
         added = added | {"entries": {entry.number: entry.encode() for entry in unstored}}
         after = after.replace(entries=head.entries | added["entries"])
+    if links := {entry.number: entry.link for entry in entries if entry.link}:
+        after = after.with_links(links)
+        others = [*others, _SET_LINKS.part(after.head)]
     settled = UNSET_VALUE if keeps_settled else False
     written = ROWS.apply(_CHANGE_MONEY, after.head, {"settled": settled}, others=[*_put(order, added), *others])
     if written is not None and keeps_settled:

@@ -82,6 +82,7 @@ ORDER_COLUMNS = (
     ),
     *("reference", "line_note", "indexes_payments", "customer_set_at", "has_late_points", "web_shop"),
     *("stock_values", "sku", "name", "customer_changes", "note", "points_follow_kept"),
+    *("entry_links", "old_order_id"),
 )
 """The columns of an order that the audit checks."""
 

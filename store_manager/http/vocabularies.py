@@ -14,7 +14,7 @@ from store_manager.models import access_keys, batches, changes, consignments, in
 from store_manager.models.claims import ResourceState
 from store_manager.models.gift_cards import CardAction
 from store_manager.models.handovers import HandoverKind
-from store_manager.models.order_money import EntryKind
+from store_manager.models.order_money import EntryKind, Purpose
 from store_manager.models.quotes import QuoteStatus
 from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.money import bookings, shifts
@@ -37,6 +37,7 @@ _CASH_MOVEMENTS = (*shifts.MOVEMENTS, tills.RECOUNT)
 _POSTING_KINDS = (*_RECEIPT_KINDS, bookings.PAYOUT, bookings.ACCOUNT_PAYMENT, *_CASH_MOVEMENTS)
 
 ORDER_STATUS = declare("OrderStatus", orders.STATUSES)
+ENTRY_PURPOSE = declare("EntryPurpose", Purpose)
 QUOTE_STATUS = declare("QuoteStatus", QuoteStatus)
 STEP_ACTION = declare("StepAction", consignments.StepAction)
 MOVEMENT_REASON = declare("MovementReason", _MOVEMENT_REASONS)

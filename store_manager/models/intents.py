@@ -17,6 +17,8 @@ class Scope(StrEnum):
     """Change an order in another way."""
     REVALUING = "revaluing"
     """Correct the cost of an order's goods. Only servers of version 1.5.0 do that."""
+    LINKING = "linking"
+    """Store the links of entries that an order already has."""
     INVOICING = "invoicing"
     """Invoice an order."""
     PAYING_OUT = "paying out"

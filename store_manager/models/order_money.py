@@ -12,7 +12,7 @@ from decimal import Decimal
 from functools import cached_property, lru_cache
 from inspect import get_annotations
 from types import UnionType
-from typing import TYPE_CHECKING, Any, ClassVar, Self, get_args, get_origin
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Self, get_args, get_origin
 from uuid import UUID
 
 import orjson
@@ -24,9 +24,6 @@ if TYPE_CHECKING:
 
 ZERO = Decimal(0)
 
-SWAP_TO = "Swap to "
-"""How the reference of a refund begins that is meant to pay for another order. That order's number follows."""
-
 
 class EntryKind(TextEnum):
     """What an entry does with an order's money."""
@@ -34,6 +31,23 @@ class EntryKind(TextEnum):
     PAYMENT = "PAYMENT"
     REFUND = "REFUND"
     CORRECTION = "CORRECTION"
+
+
+class Purpose(TextEnum):
+    """Why an entry only carries value between two orders."""
+
+    SWAP = "SWAP"
+    EXCHANGE = "EXCHANGE"
+
+
+class Link(NamedTuple):
+    """The `Purpose` of a refund that pays for new goods, or of the payment that spends it, and the other order.
+
+    `order_id` is None for a refund from before the upgrade to 2.0 whose order is not known.
+    """
+
+    purpose: str
+    order_id: UUID | None
 
 
 class FlagKind(TextEnum):
@@ -134,7 +148,8 @@ def _find_reader(kind: Any) -> Callable[[Any], Any] | None:
 def _to_json(value: JsonValue | Decimal) -> dict[str, Any] | str:
     if isinstance(value, Decimal):
         return str(value)
-    return {one.name: member for one in fields(value) if (member := getattr(value, one.name)) not in (one.default, {})}
+    stored = (one for one in fields(value) if "column" not in one.metadata)
+    return {one.name: member for one in stored if (member := getattr(value, one.name)) not in (one.default, {})}
 
 
 @dataclass
@@ -289,6 +304,9 @@ class Entry(JsonValue):
     A voucher that was worth more than was due has its face value in `tendered`, and the excess in `rounding`.
 
     `location` is where the money changed hands, if that is not the location of the order.
+
+    An entry with a `link` moves no money: it goes to, or comes from, another order by way of a card. The link is no
+    part of the JSON, and `Order.entries` adds it.
     """
 
     number: int
@@ -314,6 +332,12 @@ class Entry(JsonValue):
     moved_at: datetime | None = None
     was_counted: bool = False
     location: str | None = None
+    link: Link | None = field(default=None, compare=False, metadata={"column": "entry_links"})
+
+    @property
+    def purpose(self) -> str | None:
+        """The purpose of its link, if it has one."""
+        return self.link.purpose if self.link else None
 
     @property
     def card_kind(self) -> str | None:

@@ -21,6 +21,7 @@ from uuid import UUID
 from cassandra.cqlengine import columns
 from cassandra.cqlengine.usertype import UserType
 
+from store_manager.models import link_references
 from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
 from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
 from store_manager.models.frozen_columns import FrozenList
@@ -38,6 +39,7 @@ from store_manager.models.order_money import (
     Entry,
     EntryKind,
     LinePricing,
+    Link,
     Terms,
     read_pricing,
     read_terms,
@@ -133,6 +135,14 @@ class CustomerChange(UserType):
     """Whether the order had already earned its points."""
 
 
+class EntryLink(UserType):
+    """The `Link` of the entry with this number."""
+
+    entry = columns.SmallInt()
+    purpose = columns.Text()
+    order_id = columns.UUID()
+
+
 class OrderRow(VersionedModel):
     """A line of an order; the static columns hold the order itself. Serves: read by id.
 
@@ -152,7 +162,7 @@ class OrderRow(VersionedModel):
 
     __table_name__ = "orders"
     __written_by__ = "store_manager.services.orders.lifecycle"
-    __keeps_null__ = frozenset({"customer_changes", "promises"})
+    __keeps_null__ = frozenset({"customer_changes", "promises", "entry_links"})
 
     order_id = shown(columns.UUID(partition_key=True), "The order's id")
     line = hidden(columns.SmallInt(primary_key=True))
@@ -297,6 +307,12 @@ class OrderRow(VersionedModel):
 
     Only the first line has it, because another static column would make a late column (`schema.late_columns`).
     """
+    entry_links = hidden(FrozenList(columns.UserDefinedType(EntryLink), default=None))
+    """The entries that carry value to or from another order. `Order.entries` reads them. Only the first line has it."""
+    old_order_id = hidden(columns.UUID())
+    old_version = hidden(columns.BigInt())
+    """For the new order of a swap in one request: the order that it replaces units of, and the only version of that
+    order on which the swap can be decided. Only the first line has them."""
 
     @property
     def as_sold(self) -> OrderRow:
@@ -382,6 +398,17 @@ class Order:
     def with_line_notes(self, notes: Mapping[int, str | None]) -> Order:
         """Return a copy with these notes, by line. Nothing is written."""
         return Order(tuple(row.replace(line_note=notes[row.line]) if row.line in notes else row for row in self.lines))
+
+    def with_links(self, by_entry: Mapping[int, Link]) -> Order:
+        """Return a copy whose entries with these numbers have these links. Nothing is written."""
+        if not by_entry:
+            return self
+        links = sorted((self._stored_links | dict(by_entry)).items())
+        return self.replace(entry_links=[EntryLink(entry=number, **link._asdict()) for number, link in links])
+
+    @property
+    def _stored_links(self) -> dict[int, Link]:
+        return {one.entry: Link(one.purpose, one.order_id) for one in self.head.entry_links or ()}
 
     @property
     def customer_changes(self) -> list[CustomerChange]:
@@ -550,7 +577,12 @@ class Order:
     @property
     def stored_entries(self) -> tuple[Entry, ...]:
         """The entries in the row. Those of a sale that is still PENDING are only its plan."""
-        return tuple(Entry.decode(text) for _, text in sorted(self.head.entries.items()))
+        entries = tuple(Entry.decode(text) for _, text in sorted(self.head.entries.items()))
+        with_card = [entry for entry in entries if entry.card_id]
+        links = self._stored_links if with_card else {}
+        for entry in with_card:
+            entry.link = links.get(entry.number) or link_references.read_former_link(entry, entries)
+        return entries
 
     @property
     def latest_entries(self) -> list[Entry]:
@@ -613,6 +645,11 @@ class Order:
     def paid_back(self) -> Decimal:
         """The sum of the refunds, including that of a cancellation."""
         return sum((entry.amount for entry in self.entries if entry.kind == EntryKind.REFUND), ZERO)
+
+    @property
+    def carried_over(self) -> Decimal:
+        """The part of `paid_back` that was meant for the new goods of swaps and exchanges."""
+        return sum((entry.amount for entry in self.entries if entry.kind == EntryKind.REFUND and entry.link), ZERO)
 
     @cached_property
     def zero_payment(self) -> Entry | None:

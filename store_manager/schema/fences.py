@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.schema import locks, own_tables
+from store_manager.schema import former_links, locks, own_tables
 from store_manager.schema.packaged import RETIRED_TABLES
 from store_manager.schema.runner import StepRunner, SyncOptions
 from store_manager.schema.steps import Step
@@ -47,7 +47,7 @@ def choose_finish_time(options: SyncOptions) -> datetime:
 
 
 def finish_upgrade(database: Database, settings: Settings, options: SyncOptions | None = None) -> None:
-    """Fence the previous release off, and then open the gate. After a crash, the next call does the rest.
+    """Fence the previous release off, convert its links, and open the gate. After a crash, the next call does the rest.
 
     It needs every node. Raises SchemaBehind if the store has an older format, LockHeld, and as `fence_off` does.
     """
@@ -57,4 +57,5 @@ def finish_upgrade(database: Database, settings: Settings, options: SyncOptions 
         with locks.hold(database, PURPOSE, lease_s=settings.schema_lease_s, wait_s=options.wait_s) as lease:
             fence_off(StepRunner(database, settings, lease, options, lambda _progress: None))
     if not upgrades.is_finished():
+        former_links.convert()
         upgrades.record_finish(choose_finish_time(options))

@@ -116,6 +116,13 @@ PAYMENT = Representation(
             "The cash that the customer gave, or a voucher's face value", attribute="entry.tendered", nullable=True
         ),
         "balance": amount("What this left on its gift card", nullable=True),
+        "purpose": TextField(
+            attribute="entry.purpose",
+            description="Why it only carries value to or from another order; null for any other payment",
+            limits=vocabularies.ENTRY_PURPOSE,
+            required=True,
+            nullable=True,
+        ),
     },
 )
 POINTS = Representation(

@@ -33,7 +33,7 @@ from store_manager.http.shared_fields import collection_of
 from store_manager.models import OrderRow
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind, FlagKind
-from store_manager.models.orders import OPEN_STATUSES, STATUSES
+from store_manager.models.orders import OPEN_STATUSES, STATUSES, number_of
 from store_manager.services.money import loyalty
 from store_manager.services.orders import shown_orders
 from store_manager.services.requests.paging import Page
@@ -292,6 +292,22 @@ ENTRY = Representation(
         "till": TextField(description="The till", example="front", **OPTIONAL),
         "location": LocationField("Where the money changed hands; null for the order's location", **OPTIONAL),
         "payment": WholeField(description="The entry that it refunds or corrects", example=1, **OPTIONAL),
+        "purpose": TextField(
+            description="Why it only carries value to or from another order; null for any other entry",
+            limits=vocabularies.ENTRY_PURPOSE,
+            **OPTIONAL,
+        ),
+        "linked_order_id": IdField(
+            attribute=lambda entry: entry.link and entry.link.order_id,
+            description="That other order, if it is known",
+            **OPTIONAL,
+        ),
+        "linked_order_number": TextField(
+            attribute=lambda entry: entry.link and entry.link.order_id and number_of(entry.link.order_id),
+            description="Its number",
+            example=NUMBER,
+            **OPTIONAL,
+        ),
     },
 )
 FLAG = Representation(
@@ -389,6 +405,11 @@ ORDER = single_order(
             description="Whether it has a delivery address, which `/orders/{order_id}/address` shows",
             required=True,
             example=False,
+        ),
+        "carried_over": MoneyField(
+            description="The part of `paid_back` that has paid for the new goods of swaps and exchanges",
+            required=True,
+            example="0.00",
         ),
     },
 )

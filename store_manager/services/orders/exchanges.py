@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
-from uuid import uuid5
+from uuid import uuid4, uuid5
 
+from store_manager.dao import orders as order_rows
 from store_manager.errors import (
     DatabaseUnavailable,
     OutcomeUnknown,
@@ -18,7 +20,8 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
-from store_manager.models.order_money import Entry, sum_taxes
+from store_manager.models.link_references import EXCHANGE
+from store_manager.models.order_money import Entry, Link, Purpose, sum_taxes
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.money import accounts, held_points, methods, pricing
@@ -27,6 +30,7 @@ from store_manager.services.orders import (
     baskets,
     fulfilments,
     lifecycle,
+    links,
     money_taken,
     payment_entries,
     pending,
@@ -38,6 +42,7 @@ from store_manager.services.orders import (
 )
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import till_notes
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances
 from store_manager.services.stock.operations import Balance
 from store_manager.services.stock.reservations import ShortProduct
@@ -50,10 +55,6 @@ if TYPE_CHECKING:
 
     from store_manager.services.orders.baskets import Basket, Draft
     from store_manager.services.orders.refunds import ReturnedItem
-    from store_manager.services.requests.idempotency_keys import IdempotencyKey
-
-EXCHANGE = "Exchange"
-"""The reference of the refund that pays for the new goods of an exchange."""
 
 
 class Exchange(NamedTuple):
@@ -86,6 +87,8 @@ def exchange(
     owner = customer or order_id
     _, user = baskets.read_references(replace(basket, items=(), user_id=customer))
     basket = replace(basket, user_id=customer if user else None, location=location or former.location)
+    sale_key = _derive_sale_key(key)
+    to_sale = links.make(Purpose.EXCHANGE, sale_key.resource_id)
 
     def return_items(order: Order) -> Order | None:
         items = _choose_returned(order, returned)
@@ -94,23 +97,44 @@ def exchange(
         if user is None:  # the sale has no customer, so neither points nor an account can pay for it
             personal = {}
         paid_by_return = _check_sale(basket, items, sum(personal.values(), in_money), tenders, stamp)
-        ways = [*plan_refunds_for_goods(paid_by_return, personal, EXCHANGE), *refund_methods]
+        ways = [*plan_refunds_for_goods(paid_by_return, personal, EXCHANGE, to_sale), *refund_methods]
         return fulfilments.add_handover(order, HandoverKind.RETURNED, items, stamp, refund_methods=ways)
 
     # 1. Book the return.
     order = lifecycle.advance(order_id, None, key, return_items)
     # 2. Pay for the sale with what the return has refunded for it. A repeated request finds that in the order.
-    to_personal, credit = _sum_refunds_for_sale(order, key)
-    from_return = [Tender(kind, amount=amount) for kind, amount in to_personal.items() if amount]
-    if credit:
-        from_return.append(Tender(amount=credit, store_credit=owner))
+    for_sale = _list_refunds_for_sale(order, key)
+    from_return = plan_payments_from(for_sale, owner, links.make(Purpose.EXCHANGE, order_id))
+    credit = _sum_paid_out(entry for entry in for_sale if entry.card_kind == methods.STORE_CREDIT)
     booked = f"The return was booked, with {credit} as store credit of {owner}."
-    sale = _sell_after_return(basket, [*from_return, *tenders], till, key, booked)
+    sale = _sell_after_return(basket, [*from_return, *tenders], till, sale_key, booked)
     till_notes.add(sale)
+    if to_sale:  # after a failed attempt, the sale has another id than the return has named
+        link = Link(Purpose.EXCHANGE, sale.head.order_id)
+        outdated = {entry.number: link for entry in for_sale if entry.link != link}
+        links.store(order_id, outdated)
+        order = order.with_links(outdated)
     return Exchange(order, sale)
 
 
-def plan_refunds_for_goods(amount: Decimal, personal: dict[str, Decimal], reference: str) -> list[Tender]:
+def _derive_sale_key(key: IdempotencyKey | None) -> IdempotencyKey:
+    """Return the key of an exchange's sale. So its id is known before the return, which names it."""
+    if key is None:
+        return IdempotencyKey(uuid4(), "", timedelta(0))
+    return replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
+
+
+def find_sale(request_id: UUID) -> Order | None:
+    """Return the sale of the exchange whose idempotency key had this id, if it was made."""
+    sale_id = uuid5(request_id, "sale")
+    while (sale := order_rows.find(sale_id, serial=True)) and sale.head.status != OrderStatus.FULFILLED:
+        sale_id = uuid5(sale_id, "again")
+    return sale
+
+
+def plan_refunds_for_goods(
+    amount: Decimal, personal: dict[str, Decimal], reference: str, link: Link | None
+) -> list[Tender]:
     """Return the ways to refund the amount that pays for the new goods.
 
     Each `personal` kind gets up to what it can spend, and the rest becomes store credit. Of 30, if the points can spend
@@ -120,18 +144,29 @@ def plan_refunds_for_goods(amount: Decimal, personal: dict[str, Decimal], refere
     left = amount
     for kind, spendable in (*personal.items(), (methods.STORE_CREDIT, amount)):
         part = min(spendable, left)
-        ways.append(Tender(kind, reference, part))
+        ways.append(Tender(kind, reference, part, link=link))
         left -= part
     return ways
 
 
-def _sum_refunds_for_sale(order: Order, key: IdempotencyKey | None) -> tuple[dict[str, Decimal], Decimal]:
-    """Return what this request's return has refunded for the new goods: by `PERSONAL` kind, and as store credit."""
+def plan_payments_from(
+    refund_entries: Sequence[Entry], owner_id: UUID, link: Link | None, reference: str | None = None
+) -> list[Tender]:
+    """Return the payments that spend what was refunded for new goods. `owner_id` has got the store credit."""
+    tenders = []
+    for kind in (*PERSONAL, methods.STORE_CREDIT):
+        amount = _sum_paid_out(entry for entry in refund_entries if entry.card_kind == kind)
+        store_credit = None if kind in PERSONAL else owner_id
+        if amount:
+            tenders.append(Tender(kind, reference, amount, store_credit=store_credit, link=link))
+    return tenders
+
+
+def _list_refunds_for_sale(order: Order, key: IdempotencyKey | None) -> list[Entry]:
+    """Return what this request's return has refunded for the new goods."""
     of_request = [handover for handover in order.handovers if key is None or handover.step_key.startswith(key.ids)]
     number = of_request[-1].number
-    for_sale = [entry for entry in order.entries if entry.transfer == number and entry.reference == EXCHANGE]
-    to_personal = {kind: _sum_paid_out(entry for entry in for_sale if entry.card_kind == kind) for kind in PERSONAL}
-    return to_personal, _sum_paid_out(for_sale) - sum(to_personal.values())
+    return [entry for entry in order.entries if entry.transfer == number and entry.purpose == Purpose.EXCHANGE]
 
 
 def _sum_paid_out(refund_entries: Iterable[Entry]) -> Decimal:
@@ -139,13 +174,11 @@ def _sum_paid_out(refund_entries: Iterable[Entry]) -> Decimal:
 
 
 def _sell_after_return(
-    basket: Basket, tenders: list[Tender], till: str | None, key: IdempotencyKey | None, booked: str
+    basket: Basket, tenders: list[Tender], till: str | None, sale_key: IdempotencyKey, booked: str
 ) -> sales.Sale:
-    """Sell the new goods, under a key that follows from the request's. An error ends with the sentence `booked`."""
-    sale_key = replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None) if key else None
+    """Sell the new goods. An error ends with the sentence `booked`."""
     try:
-        if sale_key:
-            sales.skip_failed_attempts(sale_key)
+        sales.skip_failed_attempts(sale_key)
         return sales.sell(basket, tenders, till, sale_key)
     except DatabaseUnavailable as error:  # also a sale that was given up: a new key would repeat the return
         raise OutcomeUnknown(f"The sale was not confirmed. {booked}", **error.details) from error

@@ -11,13 +11,14 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import InsufficientBalance, field_error
+from store_manager.models import link_references
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import Entry, EntryKind, Terms, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import accounts, gift_cards, held_points, loyalty, methods, points, pricing, shifts
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
-from store_manager.services.orders import money_taken, store_credit, web_shops
+from store_manager.services.orders import links, money_taken, store_credit, web_shops
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.order_money import Link
     from store_manager.models.orders import Order
 
 MAX_PAYMENTS = 20
@@ -46,6 +48,7 @@ class Tender:
     tendered: Decimal | None = None
     gift_card: str | None = None
     store_credit: UUID | None = None
+    link: Link | None = None
     require_payout_right: Callable[[], None] = field(default=lambda: None, compare=False, repr=False)
     """Raises unless the caller may load a gift card from a customer's credit, or with money that nobody can check."""
 
@@ -85,6 +88,7 @@ def make_stamp(at: datetime, till: str | None, step_key: str = "", *, allows_rem
 
 def with_tender(entry: Entry, tender: Tender) -> Entry:
     """Return an entry with the method, the reference and the card of a tender. Raises `GiftCardNotFound`."""
+    entry = replace(entry, link=tender.link)
     if tender.gift_card:
         card = gift_cards.get_by_code(tender.gift_card)
         method, reference, card_id = methods.GIFT_CARD, card.last4, card.card_id
@@ -116,7 +120,7 @@ def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp, param: 
         if payments and payments[-1].completes:
             raise field_error(f"{param}[{number}]", "is too much: the earlier payments cover the total")
         payments.append(plan_payment(order, payments, tender, stamp, f"{param}[{number}]." if param else ""))
-    return payments
+    return links.link_swap_payments(order, payments)
 
 
 def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, prefix: str) -> Entry:
@@ -262,7 +266,8 @@ def as_sale(order: Order, payments: Sequence[Entry], terms: Terms | None = None)
 
     `terms` replace those of the order.
     """
-    return order.replace(
+    linked = order.with_links({entry.number: entry.link for entry in payments if entry.link})
+    return linked.replace(
         terms=replace(terms or order.terms, is_sale=True).encode(),
         entries={entry.number: entry.encode() for entry in payments},
         card_debits={entry.operation: entry.card_id for entry in payments if entry.card_id},
@@ -284,7 +289,7 @@ def plan_refunds(
 
     The `money`, by default that of `money_taken.money_for`, goes out by each of the `refund_methods` up to its
     `amount`, and the rest the way it was paid. Store credit goes to the order's customer, or to the order itself if it
-    has none.
+    has none. What a swap or an exchange has paid goes back the way it was first paid (`links.trace`).
 
     What was paid in points always goes back as points. If the customer has spent the points that the refund reverses,
     their value goes to the points as well, from the money that no method has claimed by an `amount`.
@@ -371,11 +376,14 @@ def _divide_refund(
     planned: list[Entry] = []
     cash_so_far = ZERO
     by_payment = money_taken.divide(order, refund.amount, money, preferred=web_shops.find_own_payments(order))
-    for part in _share_among_ways(by_payment, refund_methods, money):
+    for part in _trace_parts(order, _share_among_ways(by_payment, refund_methods, money), planned):
         payment = payments.get(part.payment or 0)
-        is_chosen = part.way is not None
+        origin = part.first_payment
+        is_chosen = part.way is not None or (origin is not None and origin.tendered is not None)
         entry = stamp.entry(order, planned, EntryKind.REFUND, part.amount)
-        entry = _with_way(replace(entry, transfer=handover, payment=part.payment), part.way, payment, customer)
+        entry = _with_way(
+            replace(entry, transfer=handover, payment=part.payment), part.way, origin or payment, customer
+        )
         if payment is not None and money_taken.is_uncovered(order, payment):
             reversed_money = money_taken.scale(payment.collected, part.amount, payment.amount, order.head.currency)
             entry.rounding = reversed_money - part.amount
@@ -403,6 +411,19 @@ class _RefundPart(NamedTuple):
     payment: int | None
     amount: Decimal
     money: Decimal
+    first_payment: Entry | None = None
+    """The payment of another order whose way it takes, if a swap or an exchange has carried the money here."""
+
+
+def _trace_parts(order: Order, parts: Iterable[_RefundPart], planned: Sequence[Entry]) -> Iterator[_RefundPart]:
+    """Divide each part that goes back as a linked payment was paid. The caller adds each part's entry to `planned`."""
+    for part in parts:
+        payment = order.entries[part.payment - 1] if part.payment and part.way is None and order.entries else None
+        if payment is None or payment.link is None:
+            yield part
+            continue
+        for origin in links.trace(order, payment, part.amount, [*order.entries, *planned]):
+            yield _RefundPart(None, part.payment, origin.amount, origin.amount, origin.payment)
 
 
 def _share_among_ways(
@@ -444,7 +465,8 @@ def _with_way(refund: Entry, way: Tender | None, paid: Entry | None, customer: U
         way = replace(way, store_credit=customer)
     if way is not None or paid is None:
         return with_tender(refund, way or Tender())
-    reference = paid.reference if paid.card_id else None
+    is_copied = paid.card_id is not None and link_references.read_purpose(paid.reference) is None
+    reference = paid.reference if is_copied else None
     return with_card(replace(refund, method=paid.method, reference=reference), paid.card_id)
 
 

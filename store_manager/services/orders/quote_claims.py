@@ -17,7 +17,7 @@ from store_manager.dao import quotes as quote_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import Contended, QuoteStateConflict
 from store_manager.models.handovers import HandoverKind
-from store_manager.models.order_money import SWAP_TO, EntryKind
+from store_manager.models.order_money import EntryKind, Purpose
 from store_manager.models.orders import OrderStatus
 from store_manager.models.quotes import QuoteStatus
 
@@ -83,8 +83,7 @@ def _describe(quote: SavedQuote, claimant: Order | None, names: Mapping[UUID, st
 def _stands(order: Order) -> bool:
     """Tell whether the customer has got goods by an order or its swap, or still may."""
     if order.head.status == OrderStatus.CANCELLED:
-        references = [entry.reference or "" for entry in order.entries if entry.kind == EntryKind.REFUND]
-        was_swapped = any(reference.startswith(SWAP_TO) for reference in references)
+        was_swapped = any(one.kind == EntryKind.REFUND and one.purpose == Purpose.SWAP for one in order.entries)
         return was_swapped or any(handover.kind == HandoverKind.HANDED_OVER for handover in order.handovers)
     return order.head.status not in (OrderStatus.REJECTED, OrderStatus.VOID)
 

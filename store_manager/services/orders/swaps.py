@@ -13,10 +13,11 @@ from typing import TYPE_CHECKING
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.errors import Contended, FieldError, OrderStateConflict, ReferenceInvalid, TotalChanged, field_error
-from store_manager.models.order_money import SWAP_TO
+from store_manager.models.link_references import SWAP_TO
+from store_manager.models.order_money import Purpose
 from store_manager.models.orders import OrderStatus
 from store_manager.services.documents import promises
-from store_manager.services.orders import exchanges, fulfilments, lifecycle, refunds, settling
+from store_manager.services.orders import exchanges, fulfilments, lifecycle, links, refunds, settling
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -52,7 +53,8 @@ def _prepare(
         personal = {}
     amount = min(new_order.due, sum(personal.values(), in_money))
     _pass_on_promises(order, chosen, new_order, stamp.at)
-    return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number)
+    link = links.make(Purpose.SWAP, new_order_id)
+    return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number, link)
 
 
 def _pass_on_promises(old_order: Order, chosen: Sequence[refunds.Units], new_order: Order, at: datetime) -> None:

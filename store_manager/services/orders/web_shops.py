@@ -15,7 +15,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OperationNotAllowed
 from store_manager.models.events import CUSTOMER, ORDER
-from store_manager.models.order_money import SWAP_TO, EntryKind
+from store_manager.models.order_money import EntryKind, Link, Purpose
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.money import methods
@@ -138,10 +138,12 @@ def hide_staff_additions[OrderT: Order](order: OrderT) -> OrderT:
         references = (entry.reference for entry in entries if money_taken.is_shown_payment(order, entry))
         head = head.replace(payment_reference=next(references, None))
     head = head.replace(terms=terms.encode(), entries={entry.number: entry.encode() for entry in entries})
+    without_orders = {entry.number: Link(entry.link.purpose, None) for entry in entries if entry.link}
+    head = head.replace(entry_links=order.with_links(without_orders).head.entry_links)
     return replace(order, lines=(head, *order.lines[1:]))
 
 
 def _hide_staff_entry(entry: Entry) -> Entry:
     """Return an entry without its till and its reference. The refund of a swap says so, but names no other order."""
-    is_for_swap = entry.kind == EntryKind.REFUND and (entry.reference or "").startswith(SWAP_TO)
+    is_for_swap = entry.kind == EntryKind.REFUND and entry.purpose == Purpose.SWAP
     return replace(entry, reference="Swap" if is_for_swap else None, till=None)

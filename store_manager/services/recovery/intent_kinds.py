@@ -77,6 +77,7 @@ KINDS = {
         holds_watermark=True,
     ),
     Scope.REVALUING: IntentKind("orders"),
+    Scope.LINKING: IntentKind("orders"),
     Scope.INVOICING: IntentKind("invoice_pins"),
     Scope.ERASING: IntentKind(task=Task("erasures", lambda key, _: erasures.finish(key), key_name="user_id")),
     Scope.PAYING_OUT: IntentKind(

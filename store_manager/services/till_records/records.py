@@ -117,6 +117,8 @@ def _read_row[RowT: "StoreModel"](model: type[RowT], values: dict[str, Any]) -> 
 
 
 def _read(column: columns.Column, value: Any) -> Any:
+    if value is None:
+        return None
     if isinstance(column, columns.Map):
         return {_read(column.key_col, key): _read(column.value_col, one) for key, one in value.items()}
     if isinstance(column, columns.List):
@@ -126,7 +128,7 @@ def _read(column: columns.Column, value: Any) -> Any:
     if isinstance(column, columns.UserDefinedType):
         return column.user_type(**{name: _read(one, value.get(name)) for name, one in column.user_type._fields.items()})
     reader = _READERS.get(type(column))
-    return reader(value) if reader and value is not None else value
+    return reader(value) if reader else value
 
 
 def make_all(notes: Sequence[Note]) -> Iterator[Record]:

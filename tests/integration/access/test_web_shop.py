@@ -168,6 +168,7 @@ def test_it_learns_of_a_swap_but_not_of_the_new_order(owner, web):
     order, new = pay(web, web.place(*owner.items())), owner.place(*owner.items())
     owner.on(order, "cancellations", swap_to=new["order_id"])
     refund = web.on(order, verb="GET")["entries"][-1]
+    assert (refund["purpose"], refund["linked_order_id"], refund["linked_order_number"]) == ("SWAP", None, None)
     assert (refund["method"], refund["reference"]) == ("STORE_CREDIT", "Swap")
 
 

@@ -20,7 +20,8 @@ SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)
 WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
-    "orders": {"points_follow_kept"},
+    "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version"},
+    "type:entry_link": {"entry", "purpose", "order_id"},
     "gift_cards": {"paid_order_ids"},
     "type:invoice_line": {"destination"},
     "type:destination": {"name", "street", "postcode", "city", "province", "country", "printed"},

@@ -94,6 +94,18 @@ class Payment:
     refunded: int = 0
     credited: int = 0  # refunded as store credit or points instead
     is_rounded: bool = False
+    origins: tuple = ()  # for the credit of an exchange: the payments and amounts that first paid it
+    traced_cash: int = 0  # what it has refunded to those of them that were rounded
+
+    def trace(self, amount):
+        """Return the first payments that get the next refund, each with its part."""
+        parts, skipped = [], self.refunded + self.credited
+        for first, whole in self.origins or ((self, self.amount),):
+            if (part := min(whole - skipped, amount)) > 0:
+                parts.append((first, part))
+                amount -= part
+            skipped = max(skipped - whole, 0)
+        return parts
 
 
 @dataclass(frozen=True)
@@ -455,7 +467,9 @@ class Shop:
             account = GIFT_CARD if "gift_card" in tender else CREDIT
             require(-self.accounts[account] >= (amount if "amount" in tender else 1), NO_BALANCE)
             amount = collected = min(amount, -self.accounts[account])
-        order.payments.append(Payment(account, amount, is_rounded="tendered" in tender))
+        order.payments.append(
+            Payment(account, amount, is_rounded="tendered" in tender, origins=tender.get("origins", ()))
+        )
         self.book(account, "customer_deposits", amount)
         self.book(account, "cash_rounding", collected - amount)
         if amount == due:
@@ -548,35 +562,40 @@ class Shop:
         return plan(min(max(-points, 0), earning.earned - earning.kept))
 
     def _pay_back(self, order, amount, body, *for_exchange):
+        """Book a refund. Return the first payments of what has become store credit, each with its amount."""
         _, on_account, as_credit = for_exchange or (0, 0, 0)
         charged = _part_on_account(order, amount)
         is_method_unused = charged > on_account and amount <= charged + _part_in_points(order, amount) + as_credit
         require(not (is_method_unused and "method" in body), INVALID)
         refunds, earning, _ = self._plan_refunds(order, amount, body, *for_exchange)
         self.book(POINTS, "loyalty_costs", order.earning.kept - earning.kept)
-        order.earning, money = earning, []
+        order.earning, money, credited = earning, [], []
         order.taxes_paid_back = sum((line.taxes_refunded for line in order.lines), Counter())
-        for payment, chosen, part in refunds:
-            account, paid_out = chosen or payment.account, part
-            payment.refunded, payment.credited = (
-                payment.refunded + part * (not chosen),
-                payment.credited + part * bool(chosen),
-            )
-            if payment.is_rounded and not chosen:
-                paid_out = max(self._round_cash_refunds(order) - order.cash_paid_out, 0)
-                order.cash_paid_out += paid_out
-            self.book("customer_deposits", account, part)
-            if account == ACCOUNT:
-                self.cover_debts(part, order)
-            self.book("cash_rounding", account, paid_out - part)
-            money.append((account, -paid_out))
+        for payment, chosen, whole in refunds:
+            parts = payment.trace(whole)
+            credited += parts if chosen == CREDIT else []
+            payment.refunded += whole * (not chosen)
+            payment.credited += whole * bool(chosen)
+            for first, part in parts:
+                account, paid_out = chosen or first.account, part
+                if first.is_rounded and not chosen:
+                    payment.traced_cash += part * (first is not payment)
+                    paid_out = max(self._round_cash_refunds(order) - order.cash_paid_out, 0)
+                    order.cash_paid_out += paid_out
+                self.book("customer_deposits", account, part)
+                if account == ACCOUNT:
+                    self.cover_debts(part, order)
+                self.book("cash_rounding", account, paid_out - part)
+                money.append((account, -paid_out))
         self.print_receipt(body, money)
+        return credited
 
     def _round_cash_refunds(self, order):
         """Whole payments go back as they were collected. All other cash is rounded once."""
         cash = [payment for payment in order.payments if payment.is_rounded]
         whole = sum(rounded(one.amount, self.cash_step) for one in cash if one.refunded == one.amount)
-        return whole + rounded(sum(one.refunded for one in cash if one.refunded < one.amount), self.cash_step)
+        traced = sum(payment.traced_cash for payment in order.payments)
+        return whole + rounded(traced + sum(one.refunded for one in cash if one.refunded < one.amount), self.cash_step)
 
     def refund_without_units(self, order, body):
         require(order.status in ("PAID", "FULFILLED"), CONFLICT)
@@ -626,11 +645,11 @@ class Shop:
         on_account = min(allowed, total - points)
         credit = min(amount - in_points - charged, total - points - on_account)
         require("payments" not in body or points + on_account + credit < total, INVALID)
-        self._pay_back(order, amount, body, points, on_account, credit)
+        credited = self._pay_back(order, amount, body, points, on_account, credit)
         returned = [{"method": "STORE_POINTS", "amount": Fraction(points, 100)}]
         returned += [
             {"method": "STORE_ACCOUNT", "amount": Fraction(on_account, 100)},
-            {"amount": Fraction(credit, 100)},
+            {"amount": Fraction(credit, 100), "origins": tuple(credited)},
         ]
         self.sell(body | {"payments": [one for one in returned if one["amount"]] + body.get("payments", [])})
 

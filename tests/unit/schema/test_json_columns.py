@@ -83,6 +83,7 @@ def test_no_json_object_gains_or_loses_a_field():
         "quote_days",
     }
     found["Shop"].remove("sole_set_up_until")  # both are in the column `set_up_until`
+    found["Entry"].remove("link")  # it is in the column `entry_links`
     found["Location"].remove("set_up_until")
     assert found == {name.rstrip(":"): set(names) for name, *names in map(str.split, FIELDS.split(";"))}, ADVICE
 
