@@ -250,6 +250,8 @@ def _describe_correction(wrong: Entry, right: Entry) -> str:
     """Return what the two entries of a correction have changed."""
     name = "refund_method" if right.of_refund else "payment_method"
     of_method = f"{name}: {wrong.method or 'none'} → {right.method}"
+    if wrong.method == right.method and right.collected != -wrong.collected:
+        return f"face_value: {-wrong.collected} → {right.collected}"
     if not right.reference:
         return of_method
     return "payment_reference" if wrong.method == right.method else f"{of_method}; payment_reference"

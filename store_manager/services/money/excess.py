@@ -2,8 +2,8 @@
 
 Invariant: the shop keeps the excess. No refund pays it out, and it earns no points.
 
-Only the payment that completes an order can have one. Its entry names the face value as `tendered`, which otherwise
-only cash has. A voucher of 10.00 for 8.50 has the `amount` 8.50 and the `rounding` 1.50.
+An entry with an excess names the face value as `tendered`, which otherwise only cash has. A voucher of 10.00 for 8.50
+has the `amount` 8.50 and the `rounding` 1.50. A correction takes one face value off, and may put another one on.
 """
 
 from __future__ import annotations
@@ -25,25 +25,44 @@ if TYPE_CHECKING:
 def sum_in(order: Order, entries: Iterable[Entry]) -> Decimal:
     """Return the excess in these entries of an order, as they were booked. A correction can take it off."""
     numbers = {entry.number for entry in entries}
-    booked = [entry for entry in order.entries if entry.number in numbers]
-    signs = [1 if entry.collected > 0 else -1 for entry in booked if _has_face_value(entry)]
-    return sum(signs) * _find_first(order) if signs else ZERO
+    booked = (entry for entry in order.entries if entry.number in numbers)
+    return sum((_find_in(order, entry) for entry in booked if _has_face_value(entry)), ZERO)
 
 
 def of_payment(order: Order, number: int) -> Decimal:
     """Return the excess that a payment has after its corrections."""
+    return sum_in(order, _list_with_corrections(order, number))
+
+
+def find_latest(order: Order, number: int) -> Decimal:
+    """Return the excess that a payment had when it last had a face value."""
+    with_face_value = [one for one in _list_with_corrections(order, number) if _has_face_value(one)]
+    return abs(sum_in(order, with_face_value[-1:]))
+
+
+def _list_with_corrections(order: Order, number: int) -> list[Entry]:
     corrections = [one for one in order.entries if one.kind == EntryKind.CORRECTION and one.payment == number]
-    return sum_in(order, [order.entries[number - 1], *corrections])
+    return [order.entries[number - 1], *corrections]
 
 
 def _has_face_value(entry: Entry) -> bool:
     return entry.tendered is not None and not methods.is_cash(entry.method)
 
 
-def _find_first(order: Order) -> Decimal:
-    """Return the excess before any correction. If an offline till charged another total, that one was due."""
-    payments = [entry for entry in order.entries if entry.kind == EntryKind.PAYMENT]
-    charged = next((flag.actual for flag in order.terms.flags if flag.kind == FlagKind.TOTAL), None)
+def _find_in(order: Order, entry: Entry) -> Decimal:
+    """Return the excess in an entry with a face value; negative if a correction takes it off."""
+    payment = order.entries[(entry.payment or entry.number) - 1]
+    difference = _find_difference(order, payment)
+    return entry.rounding - difference if entry.collected > 0 else entry.rounding + difference
+
+
+def _find_difference(order: Order, payment: Entry) -> Decimal:
+    """Return the part of a payment's rounding that is no excess, but what an offline till charged beyond its amount."""
+    flags = {flag.kind: flag for flag in order.terms.flags}
+    if not _has_face_value(payment):
+        return payment.rounding if flags.keys() & {FlagKind.TOTAL, FlagKind.CARD} else ZERO
+    charged = flags[FlagKind.TOTAL].actual if FlagKind.TOTAL in flags else None
     if charged is None:
-        return payments[-1].rounding
-    return sum((payment.collected for payment in payments), ZERO) - Decimal(charged)
+        return ZERO
+    collected = sum((entry.collected for entry in order.entries if entry.kind == EntryKind.PAYMENT), ZERO)
+    return payment.rounding - (collected - Decimal(charged))

@@ -42,6 +42,7 @@ const SELECTIONS = /** @type {const} */ (["discounts", "refunds"]);
 const MONEY_FIELDS = [
   "expected",
   "counted",
+  "face_value",
   "left_in_drawer",
   "discount",
   "paid",
