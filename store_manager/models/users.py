@@ -55,7 +55,8 @@ class User(UniqueModel):
     )
     exempt_from = writable(
         columns.Text(),
-        "The codes of the taxes that `tax_exemption` covers, separated by commas; null for all",
+        "The codes of the taxes that `tax_exemption` covers, separated by commas; null for all. "
+        "`HST:8` covers only 8 percentage points of the tax HST",
         example="QST",
         minLength=1,
         maxLength=200,

@@ -74,14 +74,18 @@ def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
     page.see("Returned damaged")
 
 
-def test_an_exemption_from_the_whole_hst_comes_with_a_warning(page):
+def test_a_customer_is_relieved_of_ontarios_part_of_the_hst(page):
     with configured_shop("ontario"):
         page.open("/office#/customers")
         page.click("Add a customer")
+        page.fill("Name", "Ann Hill")
         page.click("Exempt from tax")
-        page.see("This removes the whole HST")
-        page.click("Pays no HST")
-        page.see_no("This removes the whole HST")
+        page.fill("Reason for the exemption", "Status card 12")
+        page.click("Only Ontario\N{RIGHT SINGLE QUOTATION MARK}s part of the HST")
+        page.see_no("Pays no HST")
+        page.check("customer-relief")
+        page.click("Save")
+        page.see("Status card 12 (HST:8)")
 
 
 def test_a_manager_at_the_till_approves_more_units_under_a_discount_at_todays_taxes(page, site):

@@ -94,3 +94,12 @@ test("the units of a changed order keep their prices, and more units cost today'
   assert.deepEqual(lines(setQuantity(basket, 0, 2, NOW)), ["1 at 6.00", "1 at 9.00", "1 at 10.00"]);
   assert.deepEqual(lines(setQuantity(basket, 0, 0, NOW)), ["1 at 6.00"]);
 });
+
+test("a customer who is exempt from a part of a tax pays the rest, also of a price that includes it", () => {
+  const customer = { user_id: "zoe", name: "Zoé", tax_exemption: "Card 1", exempt_from: "qst:7.5" };
+  const basket = { ...fill({ product: TEA, quantity: 23 }), customer };
+  const onTop = priceBasket(basket, SHOP, NOW);
+  assert.deepEqual([onTop.taxes, onTop.total], [{ GST: 1150n, QST: 575n, "QST:7.5": 0n }, 24725n]);
+  const included = priceBasket(basket, { ...SHOP, prices_include_tax: true }, NOW);
+  assert.deepEqual([included.taxes, included.total], [{ GST: 1000n, QST: 500n, "QST:7.5": 0n }, 21500n]);
+});

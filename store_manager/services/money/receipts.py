@@ -385,10 +385,10 @@ def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:
 
 def list_taxes(order: Order, settings: Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:
     """Return each tax of these items, with its name in these settings."""
-    known, terms = {tax.code: tax for tax in settings.taxes}, order.terms
+    terms = order.terms
     return [
         ReceiptTax(
-            known.get(code, Tax(code, ())),
+            settings.find_tax(code),
             terms.rates[code],
             bookings.tax_base(items, code),
             amount,

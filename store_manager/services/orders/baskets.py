@@ -29,7 +29,7 @@ from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.orders import promotion_lines
-from store_manager.services.shop import locations, shop
+from store_manager.services.shop import locations, shop, tax_parts
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 from store_manager.utils import parallel
@@ -259,14 +259,23 @@ def build_order(
 
 
 def find_terms(
-    sold: Iterable[Product], user: User | None, at: datetime, timezone: tzinfo, location: str = MAIN
+    sold: Iterable[Product],
+    user: User | None,
+    at: datetime,
+    timezone: tzinfo,
+    location: str = MAIN,
+    kept_exemptions: tuple[str, ...] = (),
 ) -> tuple[dict[UUID, dict[str, Decimal]], Terms]:
-    """Return the tax rates of each product at this time (naive UTC), and the terms of an order of these products."""
+    """Return the tax rates of each product at this time (naive UTC), and the terms of an order of these products.
+
+    `kept_exemptions` are those of an order that gets further products. They apply in place of a customer's.
+    """
     classes = {product.product_id: product.tax_class for product in sold}
     settings = shop.current(tax_classes={name for name in classes.values() if name}).at(location)
     day = clocks.day_of(at, ZoneInfo(settings.timezone) if settings.timezone else timezone)
-    rates = {product_id: settings.rates(name, day) for product_id, name in classes.items()}
-    exempt_from, rule = settings.exemptions(user), settings.loyalty
+    exempt_from = kept_exemptions or settings.exemptions(user)
+    rates = {key: tax_parts.split(settings.rates(name, day), exempt_from) for key, name in classes.items()}
+    rule = settings.loyalty
     return rates, Terms(
         shop_version=settings.version,
         prices_include_tax=settings.prices_include_tax,

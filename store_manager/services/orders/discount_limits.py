@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.dao import users as user_rows
-from store_manager.services.shop import shop
+from store_manager.services.shop import shop, tax_parts
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -46,8 +46,10 @@ def extends_withdrawn_exemption(before: Order, after: Order) -> bool:
     if not before.terms.exempt_from or not _count_units(after) - _count_units(before):
         return False
     settings = shop.current()
-    waived = {tax.code for tax in settings.taxes} & {*before.terms.exempt_from} & after.taxes.keys()
-    return bool(waived - {*settings.exemptions(user_rows.find(before.head.user_id))})
+    waived = {*before.terms.exempt_from} & after.taxes.keys()
+    exempt_from = {*settings.exemptions(user_rows.find(before.head.user_id))}
+    to_pay = {tax.code for tax in settings.taxes} - exempt_from
+    return any(tax_parts.tax_of(code) in to_pay for code in waived - exempt_from)
 
 
 def _count_units(order: Order, line: int | None = None) -> Counter[tuple[int, Decimal]]:

@@ -14,11 +14,12 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
-from store_manager.errors import Contended, NotFound, RequestInvalid
+from store_manager.errors import Contended, NotFound, RequestInvalid, field_error
 from store_manager.services.access import callers
 from store_manager.services.requests import optimistic_locking
-from store_manager.services.shop import storage, validation
+from store_manager.services.shop import storage, tax_parts, validation
 from store_manager.services.shop.values import Shop, split_codes
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable
@@ -54,7 +55,21 @@ def remembered() -> Shop:
 def require_known(values: dict[str, Any]) -> None:
     """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks."""
     if values.get("tax_class") or values.get("exempt_from"):
-        current([values.get("tax_class")], taxes=split_codes(values.get("exempt_from")))
+        codes = split_codes(values.get("exempt_from"))
+        settings = current([values.get("tax_class")], taxes=list(map(tax_parts.tax_of, codes)))
+        _require_possible_parts(settings, codes)
+
+
+def _require_possible_parts(settings: Shop, codes: list[str]) -> None:
+    """Raise `RequestInvalid` for a part that is not less than its tax, or not alone. Raises `UpgradeUnfinished`."""
+    taxes = list(map(tax_parts.tax_of, codes))
+    for part in tax_parts.parse(codes):
+        upgrades.require_finished("An exemption from a part of a tax")
+        whole = max(rate.percent for rate in settings.find_tax(part.tax).rates)
+        if not 0 < part.percent < whole:
+            raise field_error("exempt_from", f"must name more than 0 and fewer than {whole} points of {part.tax}")
+        if taxes.count(part.tax) > 1:
+            raise field_error("exempt_from", f"must name {part.tax} only once")
 
 
 def read(*, serial: bool = False) -> Shop:

@@ -14,7 +14,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.quotes import USUAL_DAYS
 from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount
-from store_manager.services.shop import savings
+from store_manager.services.shop import savings, tax_parts
 from store_manager.services.text import addresses, normalization, scale_labels
 
 if TYPE_CHECKING:
@@ -255,11 +255,23 @@ class Shop(JsonValue):
         return {code: percent for code, percent in percents.items() if percent is not None}
 
     def exemptions(self, user: User | None) -> tuple[str, ...]:
-        """Return the codes of the taxes that a customer does not pay."""
+        """Return the codes of the taxes that a customer does not pay, and then those of such parts of taxes."""
         if user is None or not user.tax_exemption:
             return ()
         named = split_codes(user.exempt_from)
-        return tuple(tax.code for tax in self.taxes if not named or tax.code in named)
+        whole = [tax.code for tax in self.taxes if not named or tax.code in named]
+        return (*whole, *(part.code for part in tax_parts.parse(named)))
+
+    def find_tax(self, code: str) -> Tax:
+        """Return the tax with this code, or a part of one with its names. A removed tax has only its code."""
+        known = {tax.code: tax for tax in self.taxes}
+        for part in tax_parts.parse([code]):
+            whole = self.find_tax(part.tax)
+            name = whole.name or whole.code
+            percent = f"{part.percent.normalize():f}"
+            name_fr = f"{whole.name_fr or name} {percent.replace('.', ',')}\N{NO-BREAK SPACE}%"
+            return Tax(code, (), f"{name} {percent}%", name_fr)
+        return known.get(code, Tax(code, ()))
 
     def unknown_names(
         self, tax_classes: Iterable[str | None], till: str | None = None, taxes: Iterable[str] = ()

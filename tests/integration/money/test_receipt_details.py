@@ -1,12 +1,8 @@
-"""What a receipt says about a gift card, the buyer and a partial exemption."""
-
-from decimal import Decimal
+"""What a receipt says about a gift card and the buyer."""
 
 import pytest
 
-from tests.support.shop import shops
-from tests.support.shop.sale_items import CARD, new_item, one, taxes_of
-from tests.support.shop.tills import configured_shop
+from tests.support.shop.sale_items import CARD, new_item, one
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -38,15 +34,3 @@ def test_a_receipt_names_the_buyer_only_on_request(api):
     sale = api.sell(new_item())
     assert "Sold to: Roy &amp; &lt;Fils&gt;" in printed(api, sale, buyer="Roy & <Fils>")
     assert "Sold to" not in printed(api, sale)
-
-
-def test_a_customer_is_exempt_from_one_part_of_a_tax_that_is_set_up_in_two(api):
-    taxes = [{"code": code, "rates": [{"percent": Decimal(rate)}]} for code, rate in (("HSTF", 5), ("HSTP", 8))]
-    with configured_shop("ontario", taxes=taxes, tax_classes=_classes_of(["HSTF", "HSTP"])):
-        user = shops.new_user(tax_exemption="Relief", exempt_from="HSTP")
-        sale = api.sell(new_item("600.00"), user_id=str(user.user_id))
-    assert (sale["total"], taxes_of(sale)) == ("630.00", {"HSTF": "30.00", "HSTP": "0.00"})
-
-
-def _classes_of(codes):
-    return [{"name": "standard", "taxes": codes}, {"name": "reduced", "taxes": codes[:1]}, {"name": "zero"}]

@@ -4,13 +4,14 @@ import { call, callOnce, Refused, versionOf } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { Field, Form, useForm } from "../ui/form.js";
-import { Notice, notify } from "../ui/notice.js";
+import { notify } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
 import { language, texts } from "../ui/texts.js";
 import { GroupField } from "./customer-groups.js";
 import { useTwinQuestion } from "./customer-twins.js";
 import { DETAILS, detailFields, usesInvoices } from "./invoices.js";
+import { taxOf } from "./tax-parts.js";
 
 /** @import { Schema } from "../ui/api.js" */
 /** @import { Values } from "../ui/form.js" */
@@ -18,15 +19,25 @@ import { DETAILS, detailFields, usesInvoices } from "./invoices.js";
 
 const t = texts("customers");
 
+/** The provincial part of the HST, of which Ontario relieves First Nations customers. */
+const ONTARIO_PART = "HST:8";
+
 /**
  * `typed` fills in fields of a new customer. `onTwin` gets the existing customer whom people choose instead of saving.
  * @param {{ user?: User, typed?: Values, onSaved: (user: User) => unknown, onTwin?: (user: User) => unknown, onClose: () => void }} props
  */
 export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }) {
   const taxes = shop()?.taxes ?? [];
-  const covered = user?.exempt_from?.split(",").map((code) => code.trim().toUpperCase());
+  const covered = user?.exempt_from?.split(",").map((code) => taxOf(code.trim().toUpperCase()));
+  const hadOntarioPart = user?.exempt_from?.toUpperCase() === ONTARIO_PART;
   const ticks = Object.fromEntries(taxes.map(({ code }) => [`tax_${code}`, covered?.includes(code) ?? true]));
-  const form = useForm({ ...typed, ...user, ...ticks, is_exempt: Boolean(user?.tax_exemption) });
+  const form = useForm({
+    ...typed,
+    ...user,
+    ...ticks,
+    is_exempt: Boolean(user?.tax_exemption),
+    only_ontario: hadOntarioPart,
+  });
   const [version, setVersion] = useState(user && versionOf(user));
   const twins = useTwinQuestion(user);
 
@@ -36,10 +47,13 @@ export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }
     if (!values.is_exempt) {
       return { tax_exemption: null, exempt_from: null };
     }
+    if (values.only_ontario) {
+      return { tax_exemption: values.tax_exemption, exempt_from: ONTARIO_PART };
+    }
     if (taxes.length > 1 && codes.length === 0) {
       throw new Mistake(t("no_tax_chosen"));
     }
-    const isUnchanged = Object.entries(ticks).every(([name, isTicked]) => values[name] === isTicked);
+    const isUnchanged = !hadOntarioPart && Object.entries(ticks).every(([name, isTicked]) => values[name] === isTicked);
     const chosen = codes.length === taxes.length ? null : codes.join(", ");
     return { tax_exemption: values.tax_exemption, exempt_from: isUnchanged ? (user?.exempt_from ?? null) : chosen };
   }
@@ -82,6 +96,9 @@ export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }
   }
 
   const mayExempt = may("batch_prices") && (taxes.length > 0 || Boolean(user?.tax_exemption));
+  const hasOntarioHst = taxes.some(
+    ({ code, rates }) => code === "HST" && rates.some((rate) => Number(rate.percent) === 13),
+  );
   const taxFields = taxes.map((tax) => {
     const name = (language === "fr" && tax.name_fr) || tax.name || tax.code;
     return h(Field, { name: `tax_${tax.code}`, label: t("exempt_from", { taxes: name }), kind: "checkbox" });
@@ -113,8 +130,14 @@ export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }
             required: true,
             maxLength: 200,
           }),
-          taxes.length > 1 && taxFields,
-          form.values.tax_HST && h(Notice, { kind: "warn" }, t("whole_hst")),
+          (hasOntarioHst || hadOntarioPart) &&
+            h(Field, {
+              name: "only_ontario",
+              label: t("only_ontario"),
+              hint: t("only_ontario_hint"),
+              kind: "checkbox",
+            }),
+          taxes.length > 1 && !form.values.only_ontario && taxFields,
         ],
     ),
     twins.question,

@@ -7,6 +7,7 @@ import { linesOf } from "../shared/orders/address.js";
 import { methodName } from "../shared/orders/labels.js";
 import { showPickup } from "../shared/orders/pickup.js";
 import { GiftReceipt, printMarked, printOrder, printReceipt } from "../shared/orders/printing.js";
+import { taxOf } from "../shared/tax-parts.js";
 import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
 import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
@@ -29,8 +30,8 @@ export const figure = (label, amount, control) =>
 
 /** @param {import("./till.js").Till} till @param {Slip} slip @param {Slip["taxes"][number]} charged */
 export function taxLabel(till, { pricesIncludeTax }, { code, percent }) {
-  const tax = till.shop.taxes.find((one) => one.code === code);
-  const name = (language === "fr" && tax?.name_fr) || tax?.name || code;
+  const tax = till.shop.taxes.find((one) => one.code === taxOf(code));
+  const name = (language === "fr" && tax?.name_fr) || tax?.name || taxOf(code);
   return t(pricesIncludeTax ? "tax_included" : "tax", { name, percent: number(percent, 4) });
 }
 

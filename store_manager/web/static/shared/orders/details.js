@@ -10,6 +10,7 @@ import { language, texts } from "../../ui/texts.js";
 import { InvoiceButton } from "../invoices.js";
 import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
+import { taxOf } from "../tax-parts.js";
 import { decimalOf, figures, methodName, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
@@ -25,8 +26,11 @@ const t = texts("orders");
 
 /** Return the name of a tax with its rate. @param {{ code: string, percent: string | number }} tax */
 export function taxName({ code, percent }) {
-  const known = shop()?.taxes.find((tax) => tax.code === code);
-  return t("tax", { name: (language === "fr" && known?.name_fr) || known?.name || code, percent: number(percent, 4) });
+  const known = shop()?.taxes.find((tax) => tax.code === taxOf(code));
+  return t("tax", {
+    name: (language === "fr" && known?.name_fr) || known?.name || taxOf(code),
+    percent: number(percent, 4),
+  });
 }
 
 /** Return the money that changed hands, with cash rounding. A refund is negative. @param {Schema<"OrderEntry">} entry */

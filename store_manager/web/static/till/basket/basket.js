@@ -1,12 +1,14 @@
 // A basket is plain data. Each function here returns a new one, or something that follows from one.
 
-import { sum, toDecimal, toUnits } from "../../shared/amounts.js";
+import { min, sum, toDecimal, toUnits } from "../../shared/amounts.js";
+import { pointsOf, taxOf } from "../../shared/tax-parts.js";
 import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { kitsIn } from "./kits.js";
 import { price } from "./pricing.js";
 import { checkCode, findNextStep, offersOf } from "./promotions.js";
 import { fillQuote, isQuoted, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
+import { percentOf, rateOf } from "./shares.js";
 import { isMoney } from "./tenders.js";
 
 /**
@@ -299,9 +301,23 @@ function taxCodesOf({ tax_classes, default_tax_class }, product) {
  */
 function exemptionsOf(shop, customer) {
   const named = identityOfSku(customer?.exempt_from ?? "").match(/[^\s,;]+/g);
-  return customer?.tax_exemption
-    ? shop.taxes.map((tax) => tax.code).filter((code) => named?.includes(code) ?? true)
-    : [];
+  return customer?.tax_exemption ? (named ?? shop.taxes.map((tax) => tax.code)) : [];
+}
+
+/**
+ * Return percents by tax code, with each exempt part of a tax as a tax of its own.
+ * @param {Record<string, string>} rates
+ * @param {string[]} exemptFrom
+ */
+function splitRates(rates, exemptFrom) {
+  const divided = { ...rates };
+  for (const code of exemptFrom.filter((one) => pointsOf(one) && taxOf(one) in rates)) {
+    const whole = rateOf(rates[taxOf(code)]);
+    const part = min(rateOf(pointsOf(code)), whole);
+    divided[taxOf(code)] = percentOf(whole - part);
+    divided[code] = percentOf(part);
+  }
+  return divided;
 }
 
 /**
@@ -314,10 +330,11 @@ export function priceBasket(basket, shop, at) {
   const { lines, cards, discounts, codes: typed = [], customer, order } = basket;
   const places = shop.decimal_places;
   const { kept, fixed } = keptSavings(basket, places, order?.campaign ? new Date(order.campaign.at) : at);
-  const rates = { ...ratesAt(shop, at), ...order?.rates };
+  const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
+  const rates = { ...splitRates(ratesAt(shop, at), terms.exemptFrom), ...order?.rates };
   const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }, index) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
-    const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(code)));
+    const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(taxOf(code))));
     const promoted = fixed.has(index) ? undefined : product;
     const pricePer = product.price_per ?? 1;
     return { quantity, unitPrice: toUnits(unitPrice, places), pricePer, taxes, product: promoted };
@@ -333,7 +350,6 @@ export function priceBasket(basket, shop, at) {
     amount: amount === undefined ? undefined : toUnits(amount, places),
     line: lineId === undefined ? undefined : lines.findIndex((line) => line.id === lineId),
   }));
-  const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
   const { campaign } = order ?? shop;
   const codes = typed.filter((code) => campaign && !checkCode(campaign.promotions, code, campaign).problem);
   const customerGroup = order ? order.customerGroup : customer?.customer_group;

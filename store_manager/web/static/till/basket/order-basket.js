@@ -1,5 +1,6 @@
 // An open order as a basket, to change its items.
 
+import { taxOf } from "../../shared/tax-parts.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { EMPTY } from "./basket.js";
 
@@ -57,7 +58,7 @@ export async function readBasketOfOrder(order_id, till) {
       quantity,
       price: unit_price,
       note: note ?? undefined,
-      orderTaxes: taxes.map((tax) => tax.code),
+      orderTaxes: [...new Set(taxes.map((tax) => taxOf(tax.code)))],
     }));
   const discounts = order.discounts.map(({ percent, amount, line, reason }) => ({
     percent: percent === null ? undefined : String(percent),

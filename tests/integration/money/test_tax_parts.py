@@ -1,0 +1,72 @@
+"""A customer who is exempt from a part of a tax: 8 of the 13 points of Ontario's HST."""
+
+from decimal import Decimal
+
+import pytest
+
+from tests.support.shop.invoices import BUYER, invoicing_shop
+from tests.support.shop.sale_items import new_item, one, taxes_of
+from tests.support.upgrades import unfinished_upgrade
+
+RELIEF = {"tax_exemption": "Status card 12", "exempt_from": "hst:8"}
+
+
+@pytest.fixture
+def ontario(database):  # noqa: ARG001
+    with invoicing_shop("ontario", country="CA", tax_number="123456789 RT0001"):
+        yield
+
+
+def new_customer(api):
+    return api.call("POST", "/users", **BUYER | RELIEF)["user_id"]
+
+
+def page_of(api, path):
+    response = api.app.test_client().get(path)
+    assert response.status_code == 200, response.text
+    return response.text
+
+
+def read_tax_rows(api):
+    rows = api.call("GET", "/orders/reports/taxes")["taxes"]
+    return {
+        (row["code"], Decimal(row["percent"])): [Decimal(row[name]) for name in ("taxable", "exempt", "total")]
+        for row in rows
+    }
+
+
+@pytest.mark.usefixtures("ontario")
+def test_the_rest_of_the_tax_is_on_the_receipt_the_invoice_and_the_tax_report(api):
+    item, book = new_item("100.00", 2), new_item("20.00", tax_class="reduced")
+    sale = api.sell(item, book, user_id=new_customer(api))
+    assert (sale["total"], taxes_of(sale)) == ("231.00", {"HST": "10.00", "HST:8": "0.00", "GST": "1.00"})
+
+    receipt = f"/orders/{sale['order_id']}/receipt.html"
+    assert all(text in page_of(api, f"{receipt}?lang=en") for text in ("HST 5", "HST 8%: exempt", "Status card 12"))
+    assert "TVH 8\N{NO-BREAK SPACE}%" in page_of(api, f"{receipt}?lang=fr")
+    invoice = api.on(sale, "invoices", status=201)
+    assert "HST 8%: exempt" in page_of(api, f"/invoices/{invoice['number']}.html?lang=en")
+
+    assert api.on(sale, "returns", items=[one(item)])["refunded"] == "105.00"
+    rows = read_tax_rows(api)
+    assert (rows["HST", 5], rows["HST:8", 8]) == ([100, 0, 5], [0, 100, 0])
+    assert "HST:8" not in page_of(api, "/orders/reports/journal")
+
+
+def test_only_the_exempt_part_comes_off_a_price_that_includes_the_tax(api):
+    with invoicing_shop("ontario", prices_include_tax=True):
+        quote = api.call("POST", "/orders/quote", items=[new_item("113.00")], user_id=new_customer(api))
+    assert (quote["total"], taxes_of(quote)) == ("105.00", {"HST": "5.00", "HST:8": "0.00"})
+
+
+@pytest.mark.usefixtures("ontario")
+@pytest.mark.parametrize("codes", ["HST:13", "HST:0", "HST:8,5", "HST:x", "PST:8", "HST:8, HST:2", "HST, HST:8"])
+def test_a_part_must_be_one_part_of_a_known_tax(api, codes):
+    refusal = api.call("POST", "/users", name="Ann", status=400, **RELIEF | {"exempt_from": codes})
+    assert [error["param"] for error in refusal["errors"]] == ["exempt_from"]
+
+
+@pytest.mark.usefixtures("ontario")
+def test_a_part_waits_for_the_end_of_the_upgrade(api):
+    with unfinished_upgrade():
+        assert api.call("POST", "/users", name="Ann", status=409, **RELIEF)["code"] == "UPGRADE_UNFINISHED"
