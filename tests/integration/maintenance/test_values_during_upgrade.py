@@ -2,9 +2,11 @@
 
 from contextlib import nullcontext
 from datetime import datetime
+from unittest.mock import patch
 
 import pytest
 
+from store_manager.dao import valuations as valuation_rows
 from store_manager.services.system import upgrades
 from tests.support.stories import Shop
 from tests.support.upgrades import unfinished_upgrade
@@ -58,3 +60,25 @@ def test_paid_and_named_costs_give_the_same_books_whatever_the_gate_was(app, tra
         "closing": 42 + 48,
     }
     assert (shop.worth(), shop.worth("north")) == ((14, "63.00"), (6, "27.00"))
+
+
+def test_the_average_that_was_stored_for_a_delivery_without_a_cost_is_no_cost_that_was_paid(app, travel):
+    travel.to(datetime.fromisoformat("2019-12-03T12:00"))
+    shop = Shop(app)
+    with unfinished_upgrade():
+        shop.adjust(shop.units(1), 10, unit_cost=4)
+        shop.adjust(shop.units(1), 10, "north", unit_cost=6)
+        travel.by(days=1)
+        shop.adjust(shop.units(1), 10)
+    assert shop.worth() == (20, "100.00"), "they came at the chain's 5.00, and not at their stock's 4.00"
+
+
+def test_the_value_follows_a_delivery_that_the_previous_release_has_not_noted(app, travel):
+    travel.to(datetime.fromisoformat("2019-12-03T12:00"))
+    shop = Shop(app)
+    with unfinished_upgrade():
+        shop.adjust(shop.units(1), 10, unit_cost=4)
+        assert shop.worth() == (10, "40.00")
+        with patch.object(valuation_rows, "note_change"):
+            shop.adjust(shop.units(1), 10, "north", unit_cost=6)
+        assert shop.worth() == (10, "50.00")

@@ -1,6 +1,6 @@
 """A product's kept valuation gives way to every fact that could change it, and to nothing else."""
 
-from datetime import timedelta
+from datetime import UTC, timedelta
 from unittest.mock import patch
 from uuid import UUID
 
@@ -13,6 +13,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.services.stock import balances
 from store_manager.services.valuation import movements, valuations
 from store_manager.services.valuation.bases import Basis
+from tests.support.plugins.times import at
 from tests.support.shop import shops
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import transfer
@@ -61,6 +62,16 @@ def test_a_valuation_between_the_note_and_the_write_of_a_delivery_is_not_kept_fo
     before(stock_rows, "commit", shop.worth)
     shop.adjust(shop.units(1), 10, unit_cost=6)
     assert shop.worth() == (20, "100.00")
+
+
+def test_a_sale_that_was_in_flight_at_midnight_changes_the_cost_of_the_next_day(shop, travel):
+    midnight = clocks.bounds_of_day(clocks.now().date(), UTC)[1]
+    travel.to(midnight + timedelta(minutes=1))
+    shop.adjust(shop.units(1), 10, "north", unit_cost=7)
+    assert shop.worth("north") == (10, "55.00")
+    with at(midnight - timedelta(seconds=1)):
+        shop.sell(shop.units(5))
+    assert shop.worth("north") == (10, "60.00"), "only 5 units at 4.00 were left for the average"
 
 
 def test_a_delivery_is_not_written_without_its_note(shop):
