@@ -14,6 +14,7 @@ const movement = (daysAgo, reason, delta, order_id = null) => ({
   created_at: new Date(NOW - daysAgo * 86_400_000).toISOString(),
   reason,
   delta,
+  written_off: 0,
   order_id,
 });
 
@@ -36,6 +37,11 @@ test("returned units are not sold, but their sale is still one of the latest", (
   const rows = [movement(0.05, "RETURNED", 2, "sold short"), ...MOVEMENTS, movement(31, "RETURNED", 9, "old")];
   assert.equal(countSold({ rows, isComplete: true }, NOW).units, 6);
   assert.equal(findLatestSales(rows).get("sold short"), 2);
+});
+
+test("units that came back damaged are not sold either", () => {
+  const rows = [{ ...movement(0.05, "DAMAGED", 0, "sold short"), written_off: 2 }, ...MOVEMENTS];
+  assert.equal(countSold({ rows, isComplete: true }, NOW).units, 6);
 });
 
 test("movements that end early count only for the whole days that they cover", () => {

@@ -89,6 +89,12 @@ def sold_ahead_of(movement: MovementColumns) -> int:
     return int(movement.delta) if movement.reason == MovementReason.ALREADY_SOLD else 0
 
 
+def written_off_of(movement: MovementColumns) -> int:
+    """Return the units that a customer has brought back, and that did not go into the stock."""
+    units, _ = movement.flows.get(Flow.DAMAGED, (0, None))
+    return -int(units) if movement.order_id else 0
+
+
 def paid_of(movement: MovementColumns) -> Decimal | None:
     """Return what the units of a delivery or an adjustment cost, negative if they left; None if nobody said.
 

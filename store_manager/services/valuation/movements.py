@@ -183,11 +183,11 @@ class Reader:
     def _list_sold(self, movement: Movement) -> list[Move]:
         if movement.reason in _SELLING:
             return [self._move(movement, Figure.SALES, movement.delta)]
-        written_off, _ = movement.flows.get(Flow.DAMAGED, (0, None))
-        returned = self._move(movement, Figure.SALES, movement.delta - written_off)
+        written_off = flows.written_off_of(movement)
+        returned = self._move(movement, Figure.SALES, movement.delta + written_off)
         return [
             returned._replace(sold_on=self._find_sale_day(movement)),
-            self._move(movement, Figure.DAMAGED, written_off),
+            self._move(movement, Figure.DAMAGED, -written_off),
         ]
 
     def _find_sale_day(self, returned: Movement) -> date | None:

@@ -237,6 +237,9 @@ def test_a_return_that_is_not_restocked_is_a_loss(shop):
     shop.on(shop.sell(shop.units(2)), "returns", items=[shop.units(2, restock=False)])
     assert shop.read_write_offs("damaged damaged_value value") == [(2, "8.00", "8.00")]
     assert shop.read_figures() == {"purchases": 40, "losses": -8, "closing": 32}
+    assert shop.adjust(shop.units(1), -1, reason="DAMAGED")["written_off"] == 0
+    movements = shop.get(f"/stocks/{shop.product_id}/movements")["movements"]
+    assert [(one["delta"], one["written_off"]) for one in movements[:3]] == [(-1, 0), (0, 2), (-2, 0)]
 
 
 def test_a_return_without_a_receipt_has_the_cost_of_its_day(shop):

@@ -222,6 +222,7 @@ def test_a_movement_is_answered_the_same_from_the_stock_and_from_the_ledger(mode
         "value_delta": None,
         "opening_value": None,
         "correction_value": None,
+        "written_off": 0,
     }
 
 

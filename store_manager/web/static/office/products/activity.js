@@ -4,7 +4,7 @@ import { call, Refused } from "../../ui/api.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"OrderSummary">} Order */
-/** @typedef {Pick<Schema<"Movement">, "reason" | "delta" | "order_id" | "created_at">} Movement */
+/** @typedef {Pick<Schema<"Movement">, "reason" | "delta" | "written_off" | "order_id" | "created_at">} Movement */
 /** @typedef {{ order: Order, units: number }} OrderedUnits */
 /** @typedef {{ units: number, days: number, isComplete: boolean }} Sold */
 /**
@@ -52,8 +52,9 @@ const ageInDays = ({ created_at }, now) => (now - Date.parse(created_at ?? "")) 
 /** @param {Movement} movement */
 const unitsSoldBy = ({ reason, delta }) => (REASONS_OF_SALES.includes(reason) ? -delta : 0);
 
-/** Goods that come back damaged add no units, so they still count as sold. @param {Movement} movement */
-const unitsReturnedBy = ({ reason, delta, order_id }) => (reason === "RETURNED" && order_id ? delta : 0);
+/** @param {Movement} movement */
+const unitsReturnedBy = ({ reason, delta, written_off, order_id }) =>
+  reason === "RETURNED" && order_id ? delta : written_off;
 
 /**
  * Return the units sold less those returned, in 30 days or in as many whole days as the movements cover.
