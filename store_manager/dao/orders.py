@@ -296,12 +296,14 @@ def change_lines(
     step_key: str = "",
     entries: Sequence[Entry] = (),
     paid_by: Entry | None = None,
+    fulfils: bool = False,
 ) -> Order | None:
     """Give an order these lines if it still has the version that was read; return the new order, else None.
 
     There are at least as many as before, and the first has the new total and terms. `at` is naive UTC. The new order is
     not settled. With an `edit_id` the items really change, so the deposits so far keep the former total.
-    `step_key` identifies the request. With the deposit `paid_by`, whose method it shows, `entries` make the order PAID.
+    `step_key` identifies the request. With the deposit `paid_by`, whose method it shows, `entries` make the order PAID,
+    and with `fulfils` also FULFILLED.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
@@ -317,8 +319,9 @@ def change_lines(
     deposits = {entry.number for entry in order.entries if edit_id} - first.deposit_totals.keys()
     added: dict[str, dict[Any, Any]] = {"deposit_totals": dict.fromkeys(deposits, first.order_total)}
     if paid_by:
-        changed |= {"status": OrderStatus.PAID, **_name_payment(paid_by)}
-        added |= _reach([OrderStatus.PAID], at, entries[-1].by)
+        statuses = [OrderStatus.PAID, OrderStatus.FULFILLED] if fulfils else [OrderStatus.PAID]
+        changed |= {"status": statuses[-1], **_name_payment(paid_by)}
+        added |= _reach(statuses, at, entries[-1].by)
     elif step_key:
         added["step_keys"] = {f"items {first.version + 1}": step_key}
     return _advance(Order((first, *lines[1:])), changed, added, entries, others=others)

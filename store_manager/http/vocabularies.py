@@ -18,6 +18,7 @@ from store_manager.models.order_money import EntryKind, Purpose
 from store_manager.models.quotes import QuoteStatus
 from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.money import bookings, shifts
+from store_manager.services.orders.allowed_actions import OrderAction
 from store_manager.services.reports.stock_entries import AVERAGED, CLOSED_MONTHS
 from store_manager.services.system import alarms
 
@@ -38,6 +39,7 @@ _POSTING_KINDS = (*_RECEIPT_KINDS, bookings.PAYOUT, bookings.ACCOUNT_PAYMENT, *_
 
 ORDER_STATUS = declare("OrderStatus", orders.STATUSES)
 ENTRY_PURPOSE = declare("EntryPurpose", Purpose)
+ORDER_ACTION = declare("OrderAction", OrderAction)
 QUOTE_STATUS = declare("QuoteStatus", QuoteStatus)
 STEP_ACTION = declare("StepAction", consignments.StepAction)
 MOVEMENT_REASON = declare("MovementReason", _MOVEMENT_REASONS)

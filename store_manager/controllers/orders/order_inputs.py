@@ -258,17 +258,18 @@ def require_own_order(order_id: UUID) -> None:
         locations.require_allowed(lifecycle.get(order_id, serial=True).location)
 
 
-def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
+def read_basket(body: dict[str, Any], *, is_offline: bool = False, checks_rights: bool = True) -> Basket:
     """Return the basket of a request. Raises `RequestInvalid`, and `OperationNotAllowed` unless the sale is offline.
 
     An offline sale has already happened, so this asks for no right. Its service chooses the location.
+    A preview changes nothing, so it does without `checks_rights`.
     """
     items = _read_items(body.get("items", []))
     loads = _read_card_loads(body.get("gift_cards", []))
     if not items and not loads:
         raise field_error("items", "is required, unless gift cards are sold")
     discounts = _read_discounts(body.get("discounts", []), len(items), len(loads), is_offline=is_offline)
-    if not is_offline:
+    if checks_rights and not is_offline:
         _require_right_to_prices(items, discounts)
     return Basket(
         items,

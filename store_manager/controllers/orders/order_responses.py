@@ -35,7 +35,7 @@ from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind, FlagKind
 from store_manager.models.orders import OPEN_STATUSES, STATUSES, number_of
 from store_manager.services.money import loyalty
-from store_manager.services.orders import shown_orders
+from store_manager.services.orders import allowed_actions, corrections, fulfilments, shown_orders
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
@@ -410,6 +410,21 @@ ORDER = single_order(
             description="The part of `paid_back` that has paid for the new goods of swaps and exchanges",
             required=True,
             example="0.00",
+        ),
+        "actions": restx.List(
+            TextField(limits=vocabularies.ORDER_ACTION),
+            attribute=allowed_actions.list_allowed,
+            required=True,
+            description="What its state allows now. The caller's role, the stock or an invoice may still refuse that",
+        ),
+        "refundable": MoneyField(
+            attribute=fulfilments.find_refundable, description="The largest `refund` without units", required=True
+        ),
+        "correctable_entries": restx.List(
+            WholeField(example=1),
+            attribute=corrections.list_correctable,
+            required=True,
+            description="The `number` of each payment and refund whose method can be corrected",
         ),
     },
 )

@@ -19,7 +19,7 @@ from store_manager.errors import Contended, NotFound, OperationNotAllowed, Order
 from store_manager.models.changes import CHANGED
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.order_addresses import OrderAddress
-from store_manager.models.orders import OPEN_STATUSES, Order, OrderStatus
+from store_manager.models.orders import OPEN_STATUSES, Order
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.orders import lifecycle, settling, unused_addresses
@@ -95,7 +95,9 @@ def change(order_id: UUID, wanted: OrderAddress | None, version: int | None = No
     for _ in conditional.attempts():
         order = lifecycle.get(order_id, serial=True)
         check_version(order.head.version, version)
-        _require_possible(order, wanted)
+        lifecycle.require_placed(order)
+        if wanted:
+            require_delivery(order)
         if _has_already(order, wanted):
             unused_addresses.delete(order_id, order)  # an earlier call may have died before it did so
             return order
@@ -104,13 +106,11 @@ def change(order_id: UUID, wanted: OrderAddress | None, version: int | None = No
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def _require_possible(order: Order, wanted: OrderAddress | None) -> None:
-    status = order.head.status
-    if status == OrderStatus.PENDING:
-        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=status)
-    if wanted and status not in OPEN_STATUSES:
+def require_delivery(order: Order) -> None:
+    """Raise `OrderStateConflict` unless an order has something left to deliver."""
+    if order.head.status not in OPEN_STATUSES:
         message = "Nothing is left to deliver. To order the same again, use POST /orders/{order_id}/repeat."
-        raise OrderStateConflict(message, order_status=status)
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def _has_already(order: Order, wanted: OrderAddress | None) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -70,9 +71,26 @@ def _require_possible(order: Order, wrong: Entry, method: str) -> None:
     """Raise `RequestInvalid` or `OrderStateConflict` unless an entry can move to this method."""
     if method == ACCOUNT and not _fits_account(order, wrong):
         raise field_error("method", f"can be {ACCOUNT} only for goods of a customer with an account, and their refunds")
+    _require_room(order)
+
+
+def _require_room(order: Order) -> None:
     if sum(entry.kind == EntryKind.CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
         message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
         raise OrderStateConflict(message, order_status=order.head.status)
+
+
+def list_correctable(order: Order) -> list[int]:
+    """Return the numbers of the payments and refunds whose method may be corrected. It reads nothing."""
+    payments = money_taken.present_payments(order)
+    numbers = []
+    for number, entry in sorted((payments | money_taken.present_refunds(order)).items()):
+        with suppress(OrderStateConflict):
+            lifecycle.require_changeable(order)
+            _require_room(order)
+            _require_correctable(order, entry, refunded_payment=payments.get(entry.payment or 0))
+            numbers.append(number)
+    return numbers
 
 
 def _find_entry(order: Order, number: int | None) -> Entry:

@@ -227,7 +227,7 @@ def moves_of(order: Order) -> Iterator[Move]:
         action = Action.PUT_BACK if order.takes_at_once else Action.RELEASE
         yield Move(head.version, order, action, reserved, order.name_for(head.status))
     elif head.status == OrderStatus.FULFILLED:
-        was_never_changed = head.version == UNCHANGED_AND_FULFILLED and not order.handovers
+        was_never_changed = head.version == UNCHANGED_AND_FULFILLED and not (order.handovers or order.zero_payment)
         is_known = is_sale or was_never_changed
         by = order.name_for(OrderStatus.FULFILLED)
         yield Move(_version_of_fulfilment(order), order, Action.FULFIL, reserved, by, is_known=is_known)

@@ -38,6 +38,8 @@ class ExpectedRefund:
     amount: Decimal = ZERO
     methods: Sequence[Tender] = ()
     till: str | None = None
+    fulfils: bool = False
+    """Whether the same write makes the order FULFILLED, because nobody picks its new items up."""
 
 
 def are_enough(order: Order, total: Decimal) -> bool:

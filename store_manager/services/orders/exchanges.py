@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid4, uuid5
 
 from store_manager.dao import orders as order_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import (
     DatabaseUnavailable,
     OutcomeUnknown,
@@ -19,6 +20,7 @@ from store_manager.errors import (
     TotalChanged,
     field_error,
 )
+from store_manager.models.claims import ResourceState
 from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
 from store_manager.models.link_references import EXCHANGE
 from store_manager.models.order_money import Entry, Link, Purpose, sum_taxes
@@ -93,11 +95,10 @@ def exchange(
     def return_items(order: Order) -> Order | None:
         items = _choose_returned(order, returned)
         stamp = fulfilments.make_return_stamp(order, till, location, key)
-        personal, in_money = find_spendable(order, items, stamp)
-        if user is None:  # the sale has no customer, so neither points nor an account can pay for it
-            personal = {}
-        paid_by_return = _check_sale(basket, items, sum(personal.values(), in_money), tenders, stamp)
-        ways = [*plan_refunds_for_goods(paid_by_return, personal, EXCHANGE, to_sale), *refund_methods]
+        sale = baskets.quote(basket)
+        paid_by_return, for_goods = plan_credit(order, items, sale.due, stamp, to_sale)
+        _check_sale(sale, items, paid_by_return, tenders, stamp, allow_short=basket.allow_short)
+        ways = [*for_goods, *refund_methods]
         return fulfilments.add_handover(order, HandoverKind.RETURNED, items, stamp, refund_methods=ways)
 
     # 1. Book the return.
@@ -115,6 +116,22 @@ def exchange(
         links.store(order_id, outdated)
         order = order.with_links(outdated)
     return Exchange(order, sale)
+
+
+def plan_credit(
+    order: Order, returned: list[HandoverItem], total: Decimal, stamp: payment_entries.Stamp, link: Link | None
+) -> tuple[Decimal, list[Tender]]:
+    """Return how much of the new goods' total a return pays, and the ways to refund that amount."""
+    personal, in_money = find_spendable(order, returned, stamp)
+    if any(personal.values()) and not _has_active_customer(order):  # neither points nor an account can pay then
+        personal = {}
+    amount = min(total, sum(personal.values(), in_money))
+    return amount, plan_refunds_for_goods(amount, personal, EXCHANGE, link)
+
+
+def _has_active_customer(order: Order) -> bool:
+    user = user_rows.find(order.head.user_id) if order.head.user_id else None
+    return user is not None and user.state == ResourceState.ACTIVE
 
 
 def _derive_sale_key(key: IdempotencyKey | None) -> IdempotencyKey:
@@ -217,15 +234,15 @@ def find_spendable(
 
 
 def _check_sale(
-    basket: Basket,
+    order: Order,
     returned: list[HandoverItem],
-    refund: Decimal,
+    credit: Decimal,
     tenders: Sequence[Tender],
     stamp: payment_entries.Stamp,
-) -> Decimal:
-    """Raise what the sale would raise now, before anything is written. Return how much of it the return pays."""
-    order = baskets.quote(basket)
-    credit = min(order.due, refund)
+    *,
+    allow_short: bool,
+) -> None:
+    """Raise what this sale would raise now, before anything is written. The return pays `credit` of it."""
     if tenders and credit == order.due:
         raise field_error("payments", "must be left out: the returned units cover the total")
     sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)
@@ -235,12 +252,11 @@ def _check_sale(
         stock = Balance.of(heads.get(product_id))
         back = sum(item.quantity for item in returned if item.restock and item.product_id == product_id)
         available = stock.available + max(back - stock.short, 0)
-        if available < wanted and not basket.allow_short:
+        if available < wanted and not allow_short:
             short.append(ShortProduct(product_id, wanted, available))
     if short:
         message = "There is not enough stock for this exchange; nothing was changed."
         raise StockShort(message, lines=pending.describe_short_lines(short, order))
-    return credit
 
 
 def return_without_order(

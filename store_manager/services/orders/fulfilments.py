@@ -18,6 +18,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict
 from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
 from store_manager.models.orders import OrderStatus
+from store_manager.money import ZERO
 from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import pricing
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
     from store_manager.services.orders.baskets import Item
     from store_manager.services.orders.payment_entries import Stamp, Tender
@@ -105,12 +107,33 @@ def return_items(
     """
 
     def step(order: Order) -> Order | None:
-        if not items and order.head.status not in (OrderStatus.PAID, OrderStatus.FULFILLED):
-            raise refusals.step_error(order, refusals.Step.REFUND)
-        moved, stamp = refunds.for_return(order, items, refund), make_return_stamp(order, till, location, key)
+        moved, stamp = choose_returned(order, items, refund), make_return_stamp(order, till, location, key)
         return add_handover(order, HandoverKind.RETURNED, moved, stamp, note, refund_methods, money=refund)
 
     return lifecycle.advance(order_id, version, key, step)
+
+
+def choose_returned(order: Order, items: Sequence[ReturnedItem], refund: Decimal | None) -> list[HandoverItem]:
+    """Return the items of a return, with their refunds. Raises `OrderStateConflict`, and as `refunds.for_return`."""
+    if not items:
+        _require_sold(order)
+    return refunds.for_return(order, items, refund)
+
+
+def find_refundable(order: Order) -> Decimal:
+    """Return the largest `refund` without units that an order accepts now. It reads nothing."""
+    try:
+        lifecycle.require_changeable(order)
+        require_room(order)
+        _require_sold(order)
+    except OrderStateConflict:
+        return ZERO
+    return refunds.money_for(order, refunds.for_all_lines(order))
+
+
+def _require_sold(order: Order) -> None:
+    if order.head.status not in (OrderStatus.PAID, OrderStatus.FULFILLED):
+        raise refusals.step_error(order, refusals.Step.REFUND)
 
 
 def give_up(
@@ -130,26 +153,53 @@ def give_up(
     """
 
     def step(order: Order) -> Order | None:
-        is_begun = any(line.handed_over for line in order.present_lines)
-        if not items and not is_begun:
-            lifecycle.check_allowed(order, OrderStatus.CANCELLED)
-        elif order.head.status != OrderStatus.PAID:
-            raise refusals.step_error(order, refusals.Step.CANCEL_UNITS)
-        wanted = items or [
-            ReturnedItem(line.row.product_id, left, unit=line.pricing.unit)
-            for line in order.lines_as_sold
-            if (left := line.row.quantity - line.handed_over - line.given_up)
-        ]
-        chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], HandoverKind.GIVEN_UP)
-        is_last = _leaves_nothing(order, chosen)
+        chosen = choose_cancelled(order, items)
         stamp = make_stamp(till, key)
         ways = [*(prepare_swap(order, chosen, stamp) if prepare_swap else ()), *refund_methods]
-        if is_last and not is_begun:
+        if cancels_whole(order, chosen):
             return lifecycle.end(order, OrderStatus.CANCELLED, stamp, ways)
         moved = refunds.for_units(order, chosen)
+        is_last = _leaves_nothing(order, chosen)
         return add_handover(order, HandoverKind.GIVEN_UP, moved, stamp, refund_methods=ways, fulfils=is_last)
 
     return lifecycle.advance(order_id, version, key, step)
+
+
+def choose_cancelled(order: Order, items: Sequence[ReturnedItem]) -> list[refunds.Units]:
+    """Return the units that a cancellation releases. Raises `OrderStateConflict`, and as `refunds.choose`."""
+    if items:
+        require_paid(order)
+    else:
+        require_cancellable(order)
+    wanted = items or [
+        ReturnedItem(line.row.product_id, left, unit=line.pricing.unit)
+        for line in order.lines_as_sold
+        if (left := line.row.quantity - line.handed_over - line.given_up)
+    ]
+    return refunds.choose(order, [replace(item, restock=False) for item in wanted], HandoverKind.GIVEN_UP)
+
+
+def require_cancellable(order: Order) -> None:
+    """Raise `OrderStateConflict` unless all that is left of an order may be cancelled."""
+    if _is_begun(order):
+        require_paid(order)
+    else:
+        lifecycle.check_allowed(order, OrderStatus.CANCELLED)
+
+
+def require_paid(order: Order) -> None:
+    """Raise `OrderStateConflict` unless some of an order's units may be cancelled."""
+    if order.head.status != OrderStatus.PAID:
+        raise refusals.step_error(order, refusals.Step.CANCEL_UNITS)
+
+
+def cancels_whole(order: Order, chosen: Sequence[refunds.Units]) -> bool:
+    """Tell whether the order is CANCELLED without these units: they are its last ones, and none was handed over."""
+    return _leaves_nothing(order, chosen) and not _is_begun(order)
+
+
+def _is_begun(order: Order) -> bool:
+    return any(line.handed_over for line in order.present_lines)
 
 
 def add_handover(
@@ -168,21 +218,37 @@ def add_handover(
 
     `refund_methods` and `money` are those of `payment_entries.plan_refunds`. `notes` are the new ones of its lines.
     """
-    head, number = order.head, len(order.handovers) + 1
-    if number > MAX_HANDOVERS:
-        message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
-        raise OrderStateConflict(message, order_status=head.status)
+    handover, paid_back = plan_handover(order, kind, items, stamp, refund_methods, money)
+    with lifecycle.changing(order, stamp.at, change_log.additions_of_order(order.head.order_id, stamp.at, stamp.by)):
+        changed = order_rows.add_handover(order, replace(handover, note=note), paid_back, fulfils=fulfils, notes=notes)
+        return changed and settling.ensure_settled(changed)
+
+
+def plan_handover(
+    order: Order,
+    kind: HandoverKind,
+    items: list[HandoverItem],
+    stamp: Stamp,
+    refund_methods: Sequence[Tender] = (),
+    money: Decimal | None = None,
+) -> tuple[Handover, list[Entry]]:
+    """Return the next handover of an order, and its refunds. Nothing is written."""
+    require_room(order)
+    number = len(order.handovers) + 1
     location = stamp.location if kind == HandoverKind.RETURNED and stamp.location else order.location
     handover = Handover(
-        number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location
+        number, kind, order.head.version + 1, stamp.at, stamp.by, tuple(items), None, stamp.step_key, location
     )
     payment_entries.require_way_used(order, handover.refund, refund_methods, money)
-    paid_back = payment_entries.plan_refunds(
-        order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
-    )
-    with lifecycle.changing(order, stamp.at, change_log.additions_of_order(head.order_id, stamp.at, stamp.by)):
-        changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils, notes=notes)
-        return changed and settling.ensure_settled(changed)
+    refund = pricing.Refund(handover.refund, handover.taxes)
+    return handover, payment_entries.plan_refunds(order, refund, refund_methods, stamp, number, money)
+
+
+def require_room(order: Order) -> None:
+    """Raise `OrderStateConflict` if an order can't have another handover."""
+    if len(order.handovers) >= MAX_HANDOVERS:
+        message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def make_stamp(till: str | None, key: IdempotencyKey | None) -> Stamp:

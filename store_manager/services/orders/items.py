@@ -1,6 +1,6 @@
 """Changing the items of a confirmed order: a customer never loses what was reserved for the order.
 
-`_change_lines` shows the steps. Every additional unit is reserved before a line changes, and nothing is released before
+`change_lines` shows the steps. Every additional unit is reserved before a line changes, and nothing is released before
 all lines have changed. If the process dies, or another call is faster, the order is not settled. Then the next call or
 recovery moves its version on, so that this change can't continue, and lets it hold just what its lines say
 (`order_rows.mark_settled`).
@@ -101,7 +101,7 @@ def change(
     """
 
     def step(order: Order) -> Order | None:
-        planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
+        planned = plan(order, items, timezone, discounts=discounts, apply_promotions=apply_promotions, codes=codes)
         baskets.check_total(planned, expected_total)
         _check_deposits(order, planned.head.order_total, refund, key)
         extended = discount_limits.find_extended_discounts(order, planned) if discounts is None else []
@@ -118,15 +118,24 @@ def change(
         chosen_savings = group_savings.sum_with_codes(planned)
         if not discounts and chosen_savings > group_savings.sum_with_codes(order):
             given += chosen_savings
-        return _change_lines(
-            order, list(planned.lines), items, given, refund, step_key_of(key), allow_short=allow_short
-        )
+        return change_lines(order, list(planned.lines), items, given, refund, step_key_of(key), allow_short=allow_short)
 
-    confirmed = replace(lifecycle.ORDERS, require_changeable=_require_confirmed, is_busy=lifecycle.was_just_changed)
+    return advance(order_id, version, key, step, require_confirmed)
+
+
+def advance(
+    order_id: UUID,
+    version: int | None,
+    key: IdempotencyKey | None,
+    step: Callable[[Order], Order | None],
+    require_changeable: Callable[[Order], None],
+) -> Order:
+    """Do what `lifecycle.advance` does for a step that changes the lines. It waits for another such step."""
+    confirmed = replace(lifecycle.ORDERS, require_changeable=require_changeable, is_busy=lifecycle.was_just_changed)
     return confirmed.advance(order_id, version, key, step)
 
 
-def _change_lines(
+def change_lines(
     order: Order,
     lines: list[OrderRow],
     items: list[Item],
@@ -171,9 +180,11 @@ def _change_lines(
         entries = plan_entries(order)  # they have the order's next version
     # 4. Change the lines. From here on the order has the new items.
     write = partial(order_rows.change_lines, order, lines, at=at, step_key=step_key)
-    if entries:
-        order_listings.add_to_status(order, OrderStatus.PAID)
-        write = partial(write, entries=entries, paid_by=money_taken.find_last_kept_deposit(order, entries))
+    if refund and entries:
+        if not refund.fulfils:
+            order_listings.add_to_status(order, OrderStatus.PAID)
+        paid_by = money_taken.find_last_kept_deposit(order, entries)
+        write = partial(write, entries=entries, paid_by=paid_by, fulfils=refund.fulfils)
     listed = _describe_change(order, lines[0].order_total, new_discount, entries, at)
     changed = change_plans.make_edit(listed, head.edit_id, write)
     if changed is None:
@@ -212,7 +223,8 @@ def _describe_change(order: Order, total: Decimal, discount: Decimal, entries: l
     return change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=details, **amounts)
 
 
-def _require_confirmed(order: Order) -> None:
+def require_confirmed(order: Order) -> None:
+    """Raise `OrderStateConflict` unless the items of an order may change."""
     if order.head.status != OrderStatus.CONFIRMED:
         raise refusals.step_error(order, refusals.Step.CHANGE_ITEMS)
 
@@ -247,18 +259,22 @@ def _choose_promotions(order: Order, applies: bool | None, codes: Sequence[str] 
     return promotion_lines.Asked(codes)
 
 
-def _plan(
+def plan(
     order: Order,
     items: list[Item],
-    discounts: Sequence[Discount] | None,
-    asked: promotion_lines.Asked | None,
     timezone: tzinfo,
+    *,
+    discounts: Sequence[Discount] | None,
+    apply_promotions: bool | None,
+    codes: Sequence[str] | None = None,
+    new_product: Product | None = None,
 ) -> Order:
     """Return the order with the wanted units, promotions and discounts, priced again. Nothing is written.
 
     Units that the order has keep their price, and additional ones get the item's price or the present one.
-    With `discounts` None, the order keeps its own. With `asked` None, it has no promotions afterwards.
+    `change` explains the discounts and promotions. A `new_product` counts as on sale, even if it is not stored yet.
     """
+    asked = _choose_promotions(order, apply_promotions, codes)
     pricing_by_product = _read_pricing_by_product(order)
     for number, item in enumerate(items):
         if item.product_id in pricing_by_product:
@@ -266,7 +282,7 @@ def _plan(
     lines, additions = _keep_units(order, items)
     terms = order.terms
     if additions:
-        lines, terms = _add_units(order, lines, items, additions, timezone)
+        lines, terms = _add_units(order, lines, items, additions, timezone, new_product)
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=order.head.status)
@@ -291,7 +307,12 @@ def _read_pricing_by_product(order: Order) -> dict[UUID, LinePricing]:
 
 
 def _add_units(
-    order: Order, kept_lines: list[OrderRow], items: list[Item], additions: dict[int, Item], timezone: tzinfo
+    order: Order,
+    kept_lines: list[OrderRow],
+    items: list[Item],
+    additions: dict[int, Item],
+    timezone: tzinfo,
+    new_product: Product | None,
 ) -> tuple[list[OrderRow], Terms]:
     """Return the lines with the additional units, and the order's terms with the taxes that these bring.
 
@@ -299,7 +320,7 @@ def _add_units(
     """
     head = order.head
     locations.resolve(order.location)
-    found = _find_products(order, items, list(additions.values()))
+    found = _find_products(order, items, list(additions.values()), new_product)
     baskets.check_items(additions.items(), found)
     # An order with tax rates keeps its exemptions. Only one without needs those of its customer.
     customer = user_rows.find(head.user_id) if head.user_id and not order.terms.rates else None
@@ -399,9 +420,13 @@ def _put_back(lines: list[OrderRow], number: int, quantity: int, note: str | Non
         lines[number] = row.replace(quantity=row.quantity + units, line_note=note)
 
 
-def _find_products(order: Order, items: list[Item], additions: list[Item]) -> dict[UUID, Product]:
+def _find_products(
+    order: Order, items: list[Item], additions: list[Item], new_product: Product | None
+) -> dict[UUID, Product]:
     """Return the products to add. Raises `ReferenceInvalid` if the order would get more of one that is not on sale."""
     found = packs.find_for_sale(item.product_id for item in additions)
+    if new_product:
+        found.setdefault(new_product.product_id, new_product)
     spare, invalid = Counter(Order(tuple(row.as_sold for row in order.lines)).demand), []
     for number, item in enumerate(items):
         spare[item.product_id] -= item.quantity

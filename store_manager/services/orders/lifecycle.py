@@ -124,7 +124,9 @@ def change(
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
-        _require_open_for(order, wanted)
+        require_placed(order)
+        if "pickup_at" in wanted.details:
+            require_pickup(order)
         values: dict[str, object] = dict(wanted.details)
         if wanted.clear_line_notes:
             notes = line_notes.plan_clearing(order)
@@ -156,14 +158,17 @@ def _list_changed_fields(order: Order, wanted: DetailsChange, notes: Mapping[int
     return [*fields, of_lines] if notes and of_lines not in fields else fields
 
 
-def _require_open_for(order: Order, wanted: DetailsChange) -> None:
-    """Raise `OrderStateConflict` for an order that is not decided, and for the pick-up time of one that is over."""
-    present = order.head.status
-    if present == OrderStatus.PENDING:
-        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=present)
-    if "pickup_at" in wanted.details and present not in OPEN_STATUSES:
+def require_placed(order: Order) -> None:
+    """Raise `OrderStateConflict` for an order that is not decided."""
+    if order.head.status == OrderStatus.PENDING:
+        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=OrderStatus.PENDING)
+
+
+def require_pickup(order: Order) -> None:
+    """Raise `OrderStateConflict` unless an order has something left to pick up."""
+    if order.head.status not in OPEN_STATUSES:
         message = "Nothing is left to pick up. To order the same again, use POST /orders/{order_id}/repeat."
-        raise OrderStateConflict(message, order_status=present)
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def _list_step_keys(order: Order) -> list[str | None]:
@@ -171,9 +176,9 @@ def _list_step_keys(order: Order) -> list[str | None]:
     return [*order.head.step_keys.values(), *of_handovers, *(one.step_key for one in order.entries)]
 
 
-def _require_changeable(order: Order) -> None:
-    if order.head.status == OrderStatus.PENDING:
-        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=OrderStatus.PENDING)
+def require_changeable(order: Order) -> None:
+    """Raise `OrderStateConflict` for an order that takes no step at all."""
+    require_placed(order)
     if order.terms.imported_number:
         message = "This sale was imported, so the store has no payment of it. Take goods back with POST /returns."
         raise OrderStateConflict(message, order_status=order.head.status)
@@ -189,7 +194,7 @@ ORDERS = DocumentKind[Order](
     lambda order_id: get(order_id, serial=True),
     _list_step_keys,
     settling.ensure_settled,
-    _require_changeable,
+    require_changeable,
     is_busy=lambda order: (
         order.head.status == OrderStatus.CONFIRMED and bool(order.head.card_debits) and was_just_changed(order)
     ),

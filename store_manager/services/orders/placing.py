@@ -6,25 +6,18 @@ After a crash before the last step the order is PENDING, and recovery rejects it
 
 from __future__ import annotations
 
-from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING
-from uuid import uuid4
 
 from store_manager import clocks
-from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
-from store_manager.dao import products as product_rows
-from store_manager.errors import OrderGivenUp, ReferenceInvalid
-from store_manager.models.orders import CARD_NOT_LOADED, Order, OrderStatus
+from store_manager.errors import OrderGivenUp
+from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.catalogue import ordered_products
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import (
     addresses,
-    baskets,
-    lifecycle,
     pending,
-    promotion_lines,
     quoted_baskets,
     unused_addresses,
 )
@@ -35,50 +28,19 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from datetime import datetime, tzinfo
+    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.order_addresses import OrderAddress
     from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-__all__ = ["FIRST_VERSION", "Item", "place", "repeat", "submit"]
+__all__ = ["FIRST_VERSION", "Item", "place", "submit"]
 
 
 def place(basket: Basket, key: IdempotencyKey | None = None, address: OrderAddress | None = None) -> Order:
     """Place an order of a basket and return it, CONFIRMED. Raises as `quoted_baskets.draft` and `submit`."""
     return submit(partial(quoted_baskets.draft, basket), key, allow_short=basket.allow_short, address=address)
-
-
-def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
-    """Place an order of the same customer, products and address at present prices.
-
-    A product whose price is open now gets the price that it had in the former order. If that order asked for
-    promotions, the new one gets the present ones, without codes. Raises `OrderNotFound`, and as `place`.
-    """
-    former = lifecycle.get(order_id)
-    of_cards = (baskets.NO_PRODUCT, CARD_NOT_LOADED)
-    lines = [one for one in former.lines_as_sold if one.row.quantity > 0 and one.row.product_id not in of_cards]
-    if not lines:
-        raise ReferenceInvalid("The order has sold no products.", [])
-    found = product_rows.find_many(line.row.product_id for line in lines)
-    with_open_price = {product_id for product_id, product in found.items() if product.open_price}
-    items = [
-        Item(row.product_id, row.quantity, row.unit_price if row.product_id in with_open_price else None, pricing.unit)
-        for row, pricing in ((line.row, line.pricing) for line in lines)
-    ]
-    asked = None if former.terms.promotions_version is None else promotion_lines.Asked()
-    basket = Basket(items, currency, timezone, user_id=former.head.user_id, location=former.location, promotions=asked)
-    address = address_rows.find_of(former)
-    if former.has_address and address is None:
-        return submit(partial(_draft_with_missing_address, basket), key)
-    return place(basket, key, address)
-
-
-def _draft_with_missing_address(basket: Basket, order_id: UUID, at: datetime) -> Draft:
-    """Return a delivery whose address was lost in a restore. Its page and its slip then ask for the address."""
-    draft = quoted_baskets.draft(basket, order_id, at)
-    return draft._replace(order=draft.order.replace(address_id=uuid4()))
 
 
 def submit(

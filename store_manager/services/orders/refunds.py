@@ -103,6 +103,11 @@ def choose(
     return chosen
 
 
+def has_goods_out(order: Order) -> bool:
+    """Tell whether the customer has units that can be returned."""
+    return any(_count_free_units(line, HandoverKind.RETURNED) > 0 for line in _list_lines_with_goods(order))
+
+
 def _list_lines_with_goods(order: Order) -> list[OrderLine]:
     """Return the lines that have units and load no gift card."""
     return [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
@@ -253,9 +258,7 @@ def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | No
     if refund is None:
         return for_units(order, choose(order, items, HandoverKind.RETURNED))
     if not items:
-        lines = _find_refundable(order).items()
-        whole = [HandoverItem(line, order.lines[line].product_id, 0, False, *left) for line, left in lines]  # noqa: FBT003
-        return [item for item in _reduce(order, whole, refund) if item.refund]
+        return [item for item in _reduce(order, for_all_lines(order), refund) if item.refund]
 
     def after_skipping(units: int) -> list[HandoverItem]:
         return for_units(order, choose(order, items, HandoverKind.RETURNED, skip_cheapest=units))
@@ -263,6 +266,12 @@ def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | No
     counts = range(max(order.demand.values()))
     skipped = bisect_left(counts, refund, key=lambda units: money_for(order, after_skipping(units)))
     return _reduce(order, after_skipping(skipped), refund)
+
+
+def for_all_lines(order: Order) -> list[HandoverItem]:
+    """Return the items of the largest refund without units."""
+    lines = _find_refundable(order).items()
+    return [HandoverItem(line, order.lines[line].product_id, 0, False, *left) for line, left in lines]  # noqa: FBT003
 
 
 def money_for(order: Order, items: Sequence[HandoverItem]) -> Decimal:

@@ -23,6 +23,7 @@ class Step(Enum):
     HAND_OVER = auto()
     CANCEL = auto()
     CANCEL_UNITS = auto()
+    KEEP_FEE = auto()
     REFUND = auto()
     INVOICE = auto()
 
@@ -52,6 +53,10 @@ _BY_STEP: dict[tuple[str, Step], str] = {
         "The items of a paid order can't change. Order others with POST /orders, cancel or swap units with "
         "POST /orders/{order_id}/cancellations, or refund a part of the price with POST /orders/{order_id}/returns."
     ),
+    (OrderStatus.PAID, Step.KEEP_FEE): (
+        "A fee can be kept only from a deposit. Swap the paid goods for a product with an open price, by `swap_to` of "
+        "POST /orders/{order_id}/cancellations."
+    ),
     (OrderStatus.PAID, Step.PAY): _ALREADY_PAID,
     (OrderStatus.PAID, Step.CANCEL): (
         "A part of the order was handed over. Cancel the rest with POST /orders/{order_id}/cancellations."
@@ -64,6 +69,7 @@ _BY_STEP: dict[tuple[str, Step], str] = {
     (OrderStatus.FULFILLED, Step.HAND_OVER): f"Nothing is left to hand over. {_ORDER_AGAIN}",
     (OrderStatus.FULFILLED, Step.CANCEL): _GOODS_HAVE_LEFT,
     (OrderStatus.FULFILLED, Step.CANCEL_UNITS): _GOODS_HAVE_LEFT,
+    (OrderStatus.FULFILLED, Step.KEEP_FEE): _GOODS_HAVE_LEFT,
 }
 
 

@@ -7,8 +7,8 @@ from store_manager.services.upkeep import currency_changes
 TAGS = {"products", "stocks", "users", "orders", "sales"}
 NEED_MORE = {"set_photo", "clear_flags", "list_twins"}  # a file, a flagged sale, a name or a phone number
 IN_ORDER = (
-    *("place_order", "get_order", "change_order", "change_items", "pay_order", "fulfil_order", "return_items"),
-    *("repeat_order", "change_and_refund"),
+    *("place_order", "get_order", "change_order", "change_items", "pay_order", "preview_cancellation", "fulfil_order"),
+    *("preview_return", "return_items", "preview_repetition", "repeat_order", "preview_change", "change_and_refund"),
     *("cancel_order", "place_order", "list_waiting_items", "pay_order", "give_up_items"),
     *("make_sale", "set_customer", "correct_payment", "exchange_items"),
     *("remove_photo", "retire_product", "restore_product", "delete_user"),

@@ -24,7 +24,9 @@ EXCEPTIONS = {
     "batch_purchases": {"lines.items.received": AS_ABSENT, "lines.items.free": AS_ABSENT},  # both are 0 by default
     # By default, the first line of a product gives the units.
     "fulfil_order": {"items.line": AS_ABSENT},
-    "give_up_items": {"items.line": AS_ABSENT},
+    "give_up_items": {"items.line": AS_ABSENT, "fee": AS_ABSENT},  # and a fee of nothing is no fee
+    "preview_cancellation": {"items.line": AS_ABSENT, "fee": AS_ABSENT},
+    "preview_return": {"items.line": AS_ABSENT},
     "return_items": {"items.line": AS_ABSENT},
     "exchange_items": {"returned.line": AS_ABSENT, "items.unit_price": NOT_NAMED},  # free goods take no `payments`
     # One message refuses both, and says what is allowed.

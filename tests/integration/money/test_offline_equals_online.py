@@ -1,10 +1,6 @@
 """Random sales give the same books online and offline, and no refunds exceed what a till really took."""
 
-import json
-import subprocess
-from collections import Counter as Sums
 from decimal import Decimal
-from pathlib import Path
 from random import Random
 from uuid import UUID, uuid4
 
@@ -15,12 +11,12 @@ from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle
 from tests.support.shop import shops
+from tests.support.shop.previews import list_announced, list_paid_out
 from tests.support.shop.sale_items import CARD, balance_of, new_item, pick, stock_of
 from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 
-PAGE_REFUNDS = Path(__file__).parents[2] / "support/page_refunds.js"
 SEEDS = range(6)
 """One for each way in which a story begins to pay."""
 CENT, CASH_STEP = Decimal("0.01"), Decimal("0.05")
@@ -145,21 +141,16 @@ def test_the_refunds_of_an_offline_sale_end_at_what_the_till_took(api, seed):
         assert abs(sum(entry.collected for entry in story.entries())) < CASH_STEP
 
 
-def test_the_pages_announce_what_a_return_pays_back(api):
-    returns, paid = [], []
-    with configured_shop(cash_step=None) as till:
+def test_a_preview_announces_what_a_return_pays_back(api):
+    with configured_shop() as till:
         for seed in range(4):
             story = Story(api, seed, till)
             unknown = [{"gift_card": "none", "amount": "0.30"}] if seed == 2 else []
             story.sell_offline(story.total + [0, -1, 0, 1][seed], payments=unknown + story.payments)
-            story.send("returns", refund="1.01")
-            while line := next((one for one in story.order["lines"] if one["returned"] < one["quantity"]), None):
-                returns.append({"order": story.order, "line": line})
-                known = len(story.order["entries"])
-                story.send("returns", items=[{"product_id": line["product_id"], "quantity": 1}])
-                paid.append(Sums())
-                for entry in story.entries()[known:]:
-                    if entry.card_id or "GIFT_CARD" not in entry.method:
-                        paid[-1][entry.method] -= int(entry.collected / CENT)
-    done = subprocess.run(["node", PAGE_REFUNDS], input=json.dumps(returns), capture_output=True, text=True, check=True)
-    assert json.loads(done.stdout) == [dict(+one) for one in paid]
+            returns = [{"refund": "1.01"}]
+            returns += [{"items": [item | {"quantity": 1}]} for item in story.items for _ in range(item["quantity"])]
+            for returned in returns:
+                before, body = story.order, returned | story.dice.choice(WAYS)
+                preview = api.on(before, "returns/preview", **body)
+                assert story.send("returns", **body) is None
+                assert list_paid_out(before, story.order) == list_announced(preview)

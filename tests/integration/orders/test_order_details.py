@@ -105,7 +105,11 @@ def test_an_order_is_repeated_once_under_its_key_at_present_prices(client: Any) 
     assert (first.status_code, first.headers["Location"]) == (201, f"/orders/{first.json['order_id']}")
     assert second.json == first.json
     assert second.headers["Idempotency-Replayed"] == "true"
-    assert (first.json["user_id"], first.json["total"], first.json["note"]) == (former["user_id"], "20.00", None)
+    assert (first.json["user_id"], first.json["total"], first.json["note"]) == (
+        former["user_id"],
+        "20.00",
+        "Ring twice",
+    )
     assert client.get(f"/stocks/{product.product_id}").json["reserved"] == 4
     assert client.post(f"/orders/{uuid4()}/repeat").status_code == 404
     client.delete(f"/products/{product.product_id}")

@@ -66,6 +66,10 @@ STORES_NOTHING = {
     "check_availability": "reads the stocks of more products than a URL can name",
     "check_erasures": "reads more customers than a URL can name",
     "find_gift_card": "reads a card by its code, which must not be in a URL",
+    "preview_cancellation": "plans a step of an order",
+    "preview_change": "plans a step of an order",
+    "preview_repetition": "plans a step of an order",
+    "preview_return": "plans a step of an order",
     "print_quote": "prices a basket",
     "quote_order": "prices a basket",
     "read_spreadsheet": "turns a file into the lines of a batch",
@@ -266,6 +270,18 @@ def give_up(shop, handed_over=0):
 
 
 case("give_up_items-rest")(partial(give_up, handed_over=1))
+
+
+@case("give_up_items-fee")
+def keep_a_fee(shop):
+    """An earlier fee has created the product. The rest of the deposit goes back onto its card."""
+    body = till(shop)
+    for _ in range(2):
+        url, _ = shrink(shop, {"gift_card": gift_card(shop, 25)["code"]})
+        fee = shop.send("POST", f"{url}/cancellations/preview", {"fee": 10})["total"]
+        if not shop.send("GET", "/products?sku=CANCELLATION-FEE")["products"]:
+            shop.send("POST", f"{url}/cancellations", {"fee": fee})
+    return Call(f"{url}/cancellations", body | {"fee": fee})
 
 
 @case("give_up_items-swap")

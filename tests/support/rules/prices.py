@@ -98,6 +98,12 @@ def change_that_may_refund(shop):
     return read_prices(shop.api.on(former, "changes", **shop.basket))
 
 
+@PRICES.adapter("preview_change", lacks=("net", "discount", "tax.*", "line.*"))
+def preview_of_a_change(shop):
+    former = shop.api.place(shop.free_item, **shop.customer)
+    return {"total": shop.api.on(former, "changes/preview", **shop.basket)["total"]}
+
+
 @PRICES.adapter("exchange_items")
 def exchange(shop):
     is_free = Decimal(preview(shop)["total"]) == 0
@@ -113,6 +119,11 @@ def has_list_prices(given):
 @PRICES.adapter("repeat_order", takes=has_list_prices)
 def repeated_order(shop):
     return read_prices(shop.api.on(shop.place(), "repeat"))
+
+
+@PRICES.adapter("preview_repetition", takes=has_list_prices)
+def preview_of_a_repetition(shop):
+    return read_prices(shop.api.on(shop.place(), "repeat/preview"))
 
 
 @PRICES.adapter(

@@ -133,6 +133,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),
         *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "changes", "exchanges", "review")),
+        *(f"POST /orders/{{order_id}}/{step}/preview" for step in ("cancellations", "changes", "repeat", "returns")),
         "PATCH /orders/{order_id}/payment",
         "GET /changes",
         *("GET /events", "GET /webhooks", "POST /webhooks", "GET /webhooks/{webhook_id}"),
@@ -223,7 +224,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
         if name.endswith(("POST /restore/applications", "{number}/cancellation", "{quote_id}/withdrawal")):
             continue
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
-            ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/retry", "/resumption")
+            ("/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/retry", "/resumption")
         )
         assert len(bodies) == expected, name
         if bodies:
@@ -232,7 +233,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
                 "POST .*/((?<!quote/)mails|ready-mails|(?<!account/)invoices|"
-                "payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)",
+                "payment|fulfilment|(cancellations|repeat)(/preview)?|review|voids|drawer-openings|.*_id./closing)",
                 name,
             )
             assert bodies[0]["required"] == (not is_optional), name
@@ -314,7 +315,7 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
             continue
         if operation["tags"] in (["events"], ["webhooks"]):  # a lower level could skip events
             continue
-        if name in (
+        if name.endswith("/preview") or name in (
             "GET /backup",
             "GET /shop/presets",
             "POST /gift-cards/lookup",
@@ -340,7 +341,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
             continue
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
-        if name.endswith(("/gift-cards", "/lookup", "/closing", "/quote", "/restoration", "/review")):  # safe to repeat
+        safe_to_repeat = ("/gift-cards", "/lookup", "/closing", "/quote", "/preview", "/restoration", "/review")
+        if name.endswith(safe_to_repeat):
             continue
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue
