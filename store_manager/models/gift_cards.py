@@ -166,7 +166,7 @@ class CustomerAccount(Card):
 
     @property
     def debt(self) -> Decimal:
-        """What the customer owes. It is negative if a sale was paid and then refunded."""
+        """What the customer owes. It is negative after an overpayment, or a refund of what was paid."""
         return ZERO - self.owed
 
     @property
@@ -286,6 +286,8 @@ class CardOperation(StoreModel):
     """For the payment of a debt or its correction, such as the number of a cheque."""
     paid_order_ids = hidden(columns.List(columns.UUID))
     """For the payment of a debt, the sales of the invoice that it names."""
+    counterpart_id = hidden(columns.UUID())
+    """For a debt that store credit pays, and for the undo of that: the other card. Both have this operation's key."""
     wrong_method = hidden(columns.Text())
     wrong_rounding = hidden(columns.Decimal())
     """What the CORRECTION of a debt's payment takes off. Its `payout` has what it puts on."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING
 from uuid import UUID
@@ -60,12 +61,16 @@ class CardCheck(Check[GiftCard, UUID]):
         if _has_overdrawn(operation):
             what = f"A sale took {-operation.balance_after} more than the balance or the credit limit had left"
             yield Finding(Code.CARD_OPERATION_WRONG, what, where)
+        if operation.counterpart_id and not _has_counterpart(operation):
+            severity = self.grace.with_recovery().judge_severity(operation.at)
+            repair = partial(card_bookings.apply_counterpart, operation)
+            yield Finding(Code.CARD_OPERATION_WRONG, "The other card lacks this operation", where, severity, repair)
         booking = card_bookings.booking_of(card, operation)
         if booking:
             severity = self.grace.with_recovery().judge_severity(operation.at)
             for finding in books.judge_booking([booking]):
                 yield replace(finding, severity=severity)
-        elif not operation.kind and not _accounts_for(order, card, operation):  # one with a kind needs no order
+        elif not (operation.kind or operation.counterpart_id or _accounts_for(order, card, operation)):
             yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {operation.amount}", where)
 
 
@@ -79,6 +84,11 @@ def _judge_balance(card: Card, operations: list[CardOperation]) -> Iterator[Find
     held = sum(operation.held or 0 for operation in operations)
     if held != (card.held or 0):
         yield Finding(Code.CARD_BALANCE_WRONG, f"{card.held} is held; its operations add up to {held}", where)
+
+
+def _has_counterpart(operation: CardOperation) -> bool:
+    other = card_rows.find_operation(operation.counterpart_id, operation.operation)
+    return other is not None and (other.counterpart_id, other.amount) == (operation.card_id, -operation.amount)
 
 
 def _has_overdrawn(operation: CardOperation) -> bool:

@@ -12,7 +12,7 @@ from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
-from store_manager.errors import Contended, CustomerOwes, KeyReused, NotFound, field_error
+from store_manager.errors import Contended, CustomerOwes, InsufficientBalance, KeyReused, NotFound, field_error
 from store_manager.models.gift_cards import Card, CardAction, CardOperation, CustomerAccount
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import Entry, EntryKind
@@ -124,10 +124,16 @@ def take_payment(
 ) -> payouts.Payout:
     """Take a payment towards the debt or what was written off, once for each id. Only cash that clears one is rounded.
 
-    It covers the sales of `order_ids` first. `digest` identifies the request and its caller.
-    Raises `KeyReused`, `RequestInvalid`, `UpgradeUnfinished`.
+    It covers the sales of `order_ids` first, and what is too much stays as a credit. The method STORE_CREDIT spends
+    the customer's store credit. `digest` identifies the request and its caller.
+    Raises `InsufficientBalance`, `KeyReused`, `RequestInvalid`, `UpgradeUnfinished`.
     """
-    _require_money(method)
+    spends_credit = methods.card_method(method) == methods.STORE_CREDIT
+    if spends_credit:
+        upgrades.require_finished("Paying a debt with store credit")
+        method = methods.STORE_CREDIT
+    else:
+        _require_money(method)
     if order_ids:
         upgrades.require_finished("A payment that names its invoice")
     known, settings, call_id = _get(user_id), shop.current(till=till), uuid4()
@@ -138,8 +144,10 @@ def take_payment(
         unpaid = account.debt
         if amount > account.debt:
             unpaid += open_items.sum_written_off(gift_cards.history(account.card_id, serial=True))
+        is_closed = not account.limit and unpaid <= 0
+        if spends_credit or is_closed:
             _require_owed(unpaid, amount)
-        if step and amount < unpaid and amount % step:
+        if step and amount != unpaid and amount % step:
             raise field_error("amount", f"must be a multiple of {step}: only cash that clears the debt is rounded")
         entry = payouts.PayoutEntry(
             *(1, EntryKind.PAYMENT, 1, clocks.now(), amount, method, callers.caller_name()),
@@ -160,13 +168,40 @@ def take_payment(
             paid_order_ids=list(order_ids) or None,
         )
 
-    done, posting = _book(known, open_items.key_of_payment(payment_id), build)
+    def build_debit(_: Card) -> CardOperation:
+        return build(_get(user_id)).replace(amount=-amount, counterpart_id=known.card_id)
+
+    key = open_items.key_of_payment(payment_id)
+    if _is_decided_by_credit(known, key, spends_credit=spends_credit):
+        done, posting = card_bookings.apply_and_book(_get_credit(user_id), key, build_debit)
+    else:
+        done, posting = _book(known, key, build)
     entry = Entry.decode(done.payout)
     if (amount, method, till, digest) != (entry.amount, entry.method, entry.till, entry.step_key):
         raise KeyReused("This idempotency key was used for another payment; use a new key.")
     return payouts.Payout(
         payment_id, replace(entry, reference=done.payment_reference), posting, entry.operation != str(call_id)
     )
+
+
+def _is_decided_by_credit(account: CustomerAccount, key: str, *, spends_credit: bool) -> bool:
+    """Tell whether a payment begins on the store credit. A repeated key stays where its first request began."""
+    if card_rows.find_operation(gift_cards.credit_id(account.account_of), key):
+        return True
+    return spends_credit and card_rows.find_operation(account.card_id, key) is None
+
+
+def _get_credit(user_id: UUID) -> Card:
+    credit = card_rows.find(gift_cards.credit_id(user_id))
+    if credit is None:
+        raise InsufficientBalance("The customer has no store credit; nothing was paid.", balance=str(ZERO))
+    return credit
+
+
+def require_for_refund(user_id: UUID | None) -> None:
+    """Raise `RequestInvalid` unless there is a customer whose account can take a refund."""
+    if user_id is None or find(user_id) is None:
+        raise field_error("method", f"can be {methods.ACCOUNT} only if `user_id` names a customer with an account")
 
 
 def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
@@ -177,8 +212,9 @@ def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
     _read_payment(user_id, payment_id)
 
     def build(_: CustomerAccount) -> CardOperation:
-        back = _derive_entry(_read_payment(user_id, payment_id)[-1], EntryKind.REFUND, payment_id)
-        return CardOperation(amount=-back.amount, payout=back.encode())
+        payment = _read_payment(user_id, payment_id)[-1]
+        back = _derive_entry(payment, EntryKind.REFUND, payment_id)
+        return CardOperation(amount=-back.amount, payout=back.encode(), counterpart_id=payment.counterpart_id)
 
     _book(_get(user_id), _key_of_reversal(payment_id), build)
     return _get(user_id)
@@ -191,6 +227,8 @@ def correct_payment(user_id: UUID, payment_id: UUID, method: str, reference: str
     """
     _require_money(method)
     found, known = _read_payment(user_id, payment_id), _get(user_id)
+    if found[0].counterpart_id:
+        raise field_error("method", "can't be corrected: store credit has paid. Undo the payment instead")
     first, wrong = Entry.decode(found[0].payout), Entry.decode(found[-1].payout)
     payment_references.add(user_id, reference)
 
@@ -301,7 +339,7 @@ def _get(user_id: UUID) -> CustomerAccount:
 
 def _require_money(method: str) -> None:
     if methods.claims_card(method):
-        raise field_error("method", "can't be a gift card, store credit, points or an account")
+        raise field_error("method", "can't be a gift card, points or an account, nor be corrected to store credit")
 
 
 def _require_owed(debt: Decimal, amount: Decimal) -> None:

@@ -2,6 +2,9 @@
 
 The operation of the card decides, and its row holds all that has to be booked. An intent is written before it, so
 recovery books an operation whose process died.
+
+Store credit that pays a debt changes two cards. The card that loses the money decides, and finishing its operation
+applies the counterpart. Only the account's side has the booking.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ from uuid import uuid5
 
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
-from store_manager.models.gift_cards import ACCOUNT, CardAction
+from store_manager.models.gift_cards import ACCOUNT, CardAction, CardOperation
 from store_manager.models.intents import Scope
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import Entry, EntryKind
@@ -25,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from uuid import UUID
 
-    from store_manager.models.gift_cards import Card, CardOperation
+    from store_manager.models.gift_cards import Card
     from store_manager.models.tills import Posting
 
 _FIGURES: dict[str, Figure] = {
@@ -33,6 +36,8 @@ _FIGURES: dict[str, Figure] = {
     CardAction.VOID: Figure.BALANCES_VOIDED,
     CardAction.WRITE_OFF: Figure.BALANCES_VOIDED,
 }
+
+_SHARED_WITH_COUNTERPART = ("kind", "at", "made_by", "payout", "payment_reference", "paid_order_ids")
 
 
 class Booked(NamedTuple):
@@ -43,7 +48,9 @@ class Booked(NamedTuple):
 
 
 def booking_of(card: Card, operation: CardOperation) -> bookings.Booking | None:
-    """Return the booking of an operation, or None if it moves no money or its order books it."""
+    """Return the booking of an operation, or None if it moves no money, or its order or counterpart books it."""
+    if operation.counterpart_id and card.kind != ACCOUNT:
+        return None
     if operation.kind == EntryKind.CORRECTION:
         return _booking_of_correction(operation)
     if operation.payout:
@@ -104,6 +111,16 @@ def apply_and_book(card: Card, key: str, build: Callable[[Card], CardOperation],
     return Booked(operation, _finish_operation(card, operation))
 
 
+def apply_counterpart(operation: CardOperation) -> Booked:
+    """Give the other card of an operation what this one lost, or the reverse. Idempotent."""
+    counterpart = CardOperation(
+        **{name: operation[name] for name in _SHARED_WITH_COUNTERPART},
+        amount=-operation.amount,
+        counterpart_id=operation.card_id,
+    )
+    return apply_and_book(gift_cards.get(operation.counterpart_id), operation.operation, lambda _: counterpart)
+
+
 def book_recovery(card_id: UUID, key: str) -> None:
     """Book what an operation of an account has done to its write-offs, if anything. Idempotent."""
     if recovery := card_rows.find_operation(card_id, open_items.RECOVERY + key):
@@ -112,7 +129,10 @@ def book_recovery(card_id: UUID, key: str) -> None:
 
 def _finish_operation(card: Card, operation: CardOperation) -> Posting | None:
     booking = booking_of(card, operation)
-    return books.record_booking(booking) if booking else None
+    posting = books.record_booking(booking) if booking else None
+    if operation.counterpart_id and operation.amount < 0:
+        return apply_counterpart(operation).posting or posting
+    return posting
 
 
 def finish(card_id: UUID) -> bool:

@@ -55,7 +55,8 @@ def describe_operation(card: Card, operation: CardOperation) -> Change | None:
     if operation.kind == EntryKind.CORRECTION:
         right = Entry.decode(operation.payout)
         return row(CHANGED, amount=right.amount, details=f"payment_method: {operation.wrong_method} → {right.method}")
-    if not amount or not (operation.kind or operation.payout):
+    is_listed_by_account = operation.counterpart_id and kind != USER
+    if not amount or is_listed_by_account or not (operation.kind or operation.payout):
         return None
     if operation.kind == CardAction.OPENING:
         return row(IMPORTED if amount > 0 else IMPORT_UNDONE, amount=amount)

@@ -59,7 +59,6 @@ def test_tills_that_sell_at_once_never_pass_the_limit(trader):
     with ThreadPoolExecutor(6) as pool:
         statuses = list(pool.map(lambda _: trader.send("POST", "/sales", **body).status_code, range(6)))
     assert (sorted(statuses), trader.debt()) == ([201] * 4 + [409] * 2, "92.00")
-    assert "at most 92.00" in trader.send("POST", f"{trader.path}/payments", amount=93, method="CARD").text
 
 
 def test_a_payment_is_undone_once_and_also_past_the_limit(trader):

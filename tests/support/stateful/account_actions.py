@@ -35,7 +35,7 @@ def pay_debt(machine):
         amount, account = cents(body["amount"]), f"payments:{body['method']}"
         collected = rounded(amount, shop.cash_step) if account == CASH else amount
         debt, unpaid = shop.accounts[ACCOUNT], shop.accounts[ACCOUNT] + shop.accounts["bad_debts"]
-        require(amount in (debt, unpaid) or collected == amount < unpaid, INVALID)
+        require(amount in (debt, unpaid) or collected == amount, INVALID)
         shop.book(account, ACCOUNT, amount)
         shop.cover_debts(amount)
         shop.book(account, "cash_rounding", collected - amount)

@@ -1,10 +1,11 @@
 // What the till and the back office share of a customer's account: its figures, and the payment of its debt.
 
 import { call, callOnce, Refused } from "../ui/api.js";
-import { Dialog } from "../ui/dialog.js";
+import { confirm, Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { decimalInput, money } from "../ui/formats.js";
+import { useLoad } from "../ui/loading.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
@@ -40,6 +41,17 @@ export const isInUse = ({ limit, debt }) => Number(limit) !== 0 || Number(debt) 
 export const describeAccount = ({ debt, available }) =>
   t(Number(debt) < 0 ? "in_credit" : "owes", { debt: money(debt.replace("-", "")), available: money(available) });
 
+/** Return a customer's store credit in minor units. Without a response, there is none to offer. @param {string} user_id */
+async function readStoreCredit(user_id) {
+  const request = { body: { user_id }, quiet: true };
+  const card = may("find_gift_card") ? await call("POST", "/gift-cards/lookup", request).catch(() => null) : null;
+  return unitsOf(card?.balance ?? "0");
+}
+
+/** @param {bigint} excess */
+const confirmOverpayment = (excess) =>
+  confirm({ title: t("too_much", { amount: moneyOf(excess) }), text: t("too_much_text"), action: t("keep_as_credit") });
+
 /**
  * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
  * `unpaid` also has what was written off. With an `invoice`, the form begins with what is due of it, and pays that first.
@@ -54,21 +66,27 @@ export function PaymentDialog({ account, unpaid = account.debt, invoice, till: o
   const amount = isPartOfDebt ? decimalInput(invoice?.amount_due) : "";
   const form = useForm({ amount, method: "CASH", till: tills[0] && (deviceTill() ?? tills[0][0]) });
   const [done, setDone] = useState(/** @type {{ payment: Payment, change: bigint } | null} */ (null));
+  const credit = useLoad(() => readStoreCredit(user_id), [user_id]).data ?? 0n;
+  const spendsCredit = form.values.method === "STORE_CREDIT";
+  const usualAmount = spendsCredit ? decimalOf(min(credit, unitsOf(debt))) : debt;
 
   /** @param {import("../ui/form.js").Values} values */
   async function onSubmit({ amount, method, reference, till = ownTill }) {
-    const given = unitsOf(amount ?? debt);
-    // Cash beyond an open debt is change.
+    const given = unitsOf(amount ?? usualAmount);
+    // Cash beyond an open debt is change. Other money stays on the account.
     const owed = unitsOf(method === "CASH" ? debt : unpaid);
-    if (given > owed && method !== "CASH") {
-      return form.fail("amount", t("at_most", { amount: money(unpaid) }));
+    if (spendsCredit && given > min(credit, owed)) {
+      return form.fail("amount", t("credit_at_most", { amount: moneyOf(min(credit, owed)) }));
+    }
+    if (given > owed && method !== "CASH" && !(await confirmOverpayment(given - owed))) {
+      return;
     }
     const step = unitsOf(shop()?.cash_step ?? "0");
     if (method === "CASH" && given < owed && step && given % step) {
       return form.fail("amount", t("no_such_coins", { step: moneyOf(step) }));
     }
     const body = {
-      amount: decimalOf(min(given, owed)),
+      amount: decimalOf(method === "CASH" ? min(given, owed) : given),
       method,
       reference: reference || undefined,
       till: till ?? undefined,
@@ -76,14 +94,14 @@ export function PaymentDialog({ account, unpaid = account.debt, invoice, till: o
     };
     const payment = await callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }).catch(
       (error) => {
-        const mustWait = error instanceof Refused && error.code === "UPGRADE_UNFINISHED";
+        const mustWait = invoice && error instanceof Refused && error.code === "UPGRADE_UNFINISHED";
         return explainChangedDebt(mustWait ? new Mistake(t("pay_at_customer")) : error);
       },
     );
     if (till && till === deviceTill()) {
       openDrawerFor([body]);
     }
-    setDone({ payment, change: given > owed ? given - unitsOf(payment.collected) : 0n });
+    setDone({ payment, change: method === "CASH" && given > owed ? given - unitsOf(payment.collected) : 0n });
   }
 
   if (done) {
@@ -118,8 +136,10 @@ export function PaymentDialog({ account, unpaid = account.debt, invoice, till: o
       h(Field, {
         name: "amount",
         label: t("amount"),
-        hint: t(isPartOfDebt ? "part_hint" : "amount_hint", { amount: money(debt) }),
-        placeholder: decimalInput(debt),
+        hint: spendsCredit
+          ? t("credit_hint", { amount: moneyOf(credit) })
+          : t(isPartOfDebt ? "part_hint" : "amount_hint", { amount: money(debt) }),
+        placeholder: decimalInput(usualAmount),
         kind: "money",
         min: decimalOf(1n),
         max: decimalOf(unitsOf(unpaid) + MAX_CHANGE),
@@ -128,7 +148,7 @@ export function PaymentDialog({ account, unpaid = account.debt, invoice, till: o
         name: "method",
         label: t("method"),
         kind: "radio",
-        options: methodOptions(...paymentMethods()),
+        options: methodOptions(...paymentMethods(), ...(credit > 0n ? ["STORE_CREDIT"] : [])),
       }),
       referenceField(form.values.method),
       tills.length > 0 &&

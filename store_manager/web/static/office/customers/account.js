@@ -155,7 +155,7 @@ export function AccountHistory({ account, reload }) {
       : id &&
         !reversed.has(id) && [
           action("receipt", () => printAccountPayment(userId, id, true)),
-          may("correct_account_payment") && action("correct", () => setWrong(line)),
+          may("correct_account_payment") && line.method !== "STORE_CREDIT" && action("correct", () => setWrong(line)),
           may("reverse_account_payment") && action("reverse", () => reverse(id)),
         ];
     return h(

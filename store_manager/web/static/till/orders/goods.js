@@ -22,6 +22,7 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
+import { useAccount } from "../account.js";
 import { describeBalances } from "../balances.js";
 import { customerOf, nameWithGroup } from "../basket/basket.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
@@ -294,6 +295,7 @@ export function UnlistedReturn({ till }) {
   const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
   const [isChoosing, setChoosing] = useState(false);
   const { customer } = cart.basket;
+  const { account } = useAccount(till, customer?.user_id);
   useScanField(till, { label: t("scan_returned"), cart });
   useLayoutEffect(() => {
     if (!isChoosing) {
@@ -367,7 +369,13 @@ export function UnlistedReturn({ till }) {
                 label: t("refund_method"),
                 kind: "radio",
                 required: true,
-                options: methodOptions("CASH", "CARD", ...ownMethods(), "STORE_CREDIT"),
+                options: methodOptions(
+                  "CASH",
+                  "CARD",
+                  ...ownMethods(),
+                  "STORE_CREDIT",
+                  ...(account ? ["STORE_ACCOUNT"] : []),
+                ),
               }),
               h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
             ),
