@@ -23,6 +23,7 @@ SENTENCES = {
     "closing_failed": "A month could not be closed.",
     "closing_put_off": "The closing of a month is put off.",
     "copy_to_ledger_failed": "A product's movements could not be copied to the ledger.",
+    "credit_note_missing": "The credit note of a refund could not be issued.",
     "database_attempt_failed": "An attempt to connect to the database has failed.",
     "database_connected": "The store is connected to its database.",
     "database_not_ready": "The database is not ready.",

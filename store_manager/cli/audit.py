@@ -23,6 +23,7 @@ from store_manager.maintenance.audit.verdicts import Verdict
 from store_manager.maintenance.backups import marks
 from store_manager.maintenance.backups.saving import with_long_timeouts
 from store_manager.schema import fences
+from store_manager.services.shop import regions
 from store_manager.services.system import upgrades
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
@@ -113,6 +114,7 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
             raise click.UsageError("--accept ends an alarm, and only a shop of `setup` has alarms.")
         upgrades.require_servable()
         database.prepare()
+        regions.remember_timezone(settings)
         verdict = Verdict(settings)
         checks = audits.plan(GracePeriod.of(settings))
         with _progress_bars([check.name for check in checks]) as bars:

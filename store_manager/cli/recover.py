@@ -10,6 +10,7 @@ from store_manager import logs
 from store_manager.database import connections
 from store_manager.services.events import watermark
 from store_manager.services.recovery import recovery
+from store_manager.services.shop import regions
 from store_manager.services.system import upgrades
 from store_manager.settings import load
 
@@ -25,6 +26,7 @@ def recover() -> None:
     with closing(connections.connect(settings)) as database:
         upgrades.require_servable()
         database.prepare()
+        regions.remember_timezone(settings)
         limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
         left = 0
         for one in watermark.recover_and_advance(limits):

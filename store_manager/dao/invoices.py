@@ -1,4 +1,4 @@
-"""The invoices, their series, and the pins that lead from an order to them."""
+"""The invoices, their series, the pins that lead from an order to them, and the missing credit notes."""
 
 from __future__ import annotations
 
@@ -7,9 +7,19 @@ from typing import TYPE_CHECKING
 from store_manager.dao import conditional
 from store_manager.dao import listings as listing_rows
 from store_manager.database.queries import param, params, prepare, run_batch
-from store_manager.models.invoices import NO_BOOKING, Invoice, InvoicedBooking, InvoicePin, InvoiceSeries, Mark
+from store_manager.models.invoices import (
+    ANNOUNCEMENTS,
+    NO_BOOKING,
+    Invoice,
+    InvoicedBooking,
+    InvoicePin,
+    InvoiceSeries,
+    Mark,
+    MissingCreditNote,
+)
 
 if TYPE_CHECKING:
+    from datetime import datetime
     from uuid import UUID
 
 AFTER_ALL = 2**31 - 1
@@ -26,6 +36,13 @@ _INSERT_BOOKING = prepare(InvoicedBooking.objects.if_not_exists().insert())
 
 _LIST_PINS = prepare(InvoicePin.objects.filter(order_id=param(), entry__gt=0))
 _PIN = prepare(InvoicePin.objects.if_not_exists().insert())
+_FIND_PIN = prepare(InvoicePin.objects.filter(**params("order_id", "entry"), restore=""))
+
+_MISSING = MissingCreditNote.objects.filter(scope=listing_rows.ALL)
+_LIST_MISSING = prepare(_MISSING.limit(None))
+_LIST_MISSING_OF_ORDER = prepare(_MISSING.filter(order_id=param()))
+_ADD_MISSING = prepare(MissingCreditNote.objects.insert())
+_REMOVE_MISSING = prepare(_MISSING.filter(**params("order_id", "entry")).delete())
 
 _LIST_SERIES = prepare(InvoiceSeries.objects.filter(scope=listing_rows.ALL))
 _ADD_SERIES = prepare(InvoiceSeries.objects.insert())
@@ -113,6 +130,23 @@ def pin(wanted: InvoicePin, earlier: int) -> bool:
     return conditional.apply(lambda: run_batch([_PIN.part(wanted), _PIN.part(turn)]), lambda: False)
 
 
+def announce_change(order_id: UUID, version: int) -> None:
+    """Note that this version of an order may get another customer.
+
+    Consistency: LWT on the absence of the row. Idempotent. Partition: (order_id).
+    """
+    row = InvoicePin(order_id=order_id, entry=ANNOUNCEMENTS - version, restore="", series="")
+    conditional.apply(lambda: _PIN.run(row), lambda: True)
+
+
+def is_change_announced(order_id: UUID, version: int) -> bool:
+    """Tell whether this version of an order may get another customer.
+
+    Consistency: SERIAL. Idempotent. Partition: (order_id).
+    """
+    return _FIND_PIN.one(order_id=order_id, entry=ANNOUNCEMENTS - version, level=conditional.SERIAL) is not None
+
+
 def list_series() -> list[str]:
     """Return the series, the newest first.
 
@@ -127,3 +161,35 @@ def add_series(series: str) -> None:
     Consistency: the write level. Idempotent. Partition: (scope).
     """
     _ADD_SERIES.run(scope=listing_rows.ALL, series=series)
+
+
+def list_missing() -> list[MissingCreditNote]:
+    """Return all refunds that may lack their credit note.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    return _LIST_MISSING.all()
+
+
+def list_missing_of_order(order_id: UUID) -> list[MissingCreditNote]:
+    """Return the refunds of an order that may lack their credit note.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    return _LIST_MISSING_OF_ORDER.all(order_id=order_id)
+
+
+def add_missing(order_id: UUID, entry: int, at: datetime) -> None:
+    """List a refund that may lack its credit note.
+
+    Consistency: the write level. Idempotent. Partition: (scope).
+    """
+    _ADD_MISSING.run(scope=listing_rows.ALL, order_id=order_id, entry=entry, listed_at=at)
+
+
+def remove_missing(order_id: UUID, entry: int) -> None:
+    """Take a refund off the list of those that may lack their credit note.
+
+    Consistency: the write level. Idempotent. Partition: (scope).
+    """
+    _REMOVE_MISSING.run(order_id=order_id, entry=entry)

@@ -28,7 +28,7 @@ from store_manager.models.gift_cards import (
     PointsBalance,
 )
 from store_manager.models.imports import ConfirmedLayout
-from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
+from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, InvoiceSeries, MissingCreditNote
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
@@ -151,6 +151,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     InvoicedBooking,
     InvoicePin,
     InvoiceSeries,
+    MissingCreditNote,
     SavedQuote,
     QuoteListing,
     QuoteListingDirectory,
@@ -198,6 +199,7 @@ __all__ = [
     "LowStock",
     "Mail",
     "MailListing",
+    "MissingCreditNote",
     "MonthClosing",
     "Order",
     "OrderAddress",

@@ -21,6 +21,8 @@ class Scope(StrEnum):
     """Store the links of entries that an order already has."""
     INVOICING = "invoicing"
     """Invoice an order."""
+    CREDITING = "crediting"
+    """Issue an invoice, and then the credit notes of its sales' earlier refunds."""
     PAYING_OUT = "paying out"
     """Change the balance of a card without an order."""
     CONSIGNING = "consigning"

@@ -41,6 +41,9 @@ SECOND_EDITION = 2
 REQUEST_SLOT = 1
 """A collective invoice also takes this slot of its `change_id`, by which a repeated request finds it."""
 
+ANNOUNCEMENTS = -1_000_000
+"""Less the version of an order, this is the `entry` of an `InvoicePin` that announces a change of its customer."""
+
 _MAX_ENTRIES = 100_000
 _WRITER = "store_manager.services.orders.invoices"
 
@@ -342,7 +345,10 @@ class InvoicePin(StoreModel):
     order_id = columns.UUID(partition_key=True)
     """Or the `change_id` of a collective invoice."""
     entry = columns.Integer(primary_key=True)
-    """The slot of the document. The rows from 0 downwards are no pins: each lets only one pin be the next."""
+    """The slot of the document. The rows from 0 downwards are no pins: each lets only one pin be the next.
+
+    The rows below `ANNOUNCEMENTS` announce a change of the customer, one for each version of the order.
+    """
     restore = columns.Text(primary_key=True)
     """The time of the store's last restore, or empty. A pin from before a restore only finds, and issues nothing."""
     series = columns.Text()
@@ -358,3 +364,19 @@ class InvoiceSeries(StoreModel):
 
     scope = columns.Text(partition_key=True)
     series = columns.Text(primary_key=True, clustering_order="DESC")
+
+
+class MissingCreditNote(StoreModel):
+    """A refund of invoiced goods that may lack its credit note. Serves: the list of those that wait for a person.
+
+    Plain, idempotent writes. A row may outlast its cause, so readers check the order and its documents. Scope `all`.
+    Partition size: 1 short row for each such refund, which is usually none.
+    """
+
+    __table_name__ = "missing_credit_notes"
+
+    scope = columns.Text(partition_key=True)
+    order_id = columns.UUID(primary_key=True)
+    entry = columns.Integer(primary_key=True)
+    """The first entry of the refund in the order."""
+    listed_at = columns.DateTime()

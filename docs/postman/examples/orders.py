@@ -158,6 +158,7 @@ INVOICES = (
         saves="number",
     ),
     Example("list_invoices", query={"limit": "2"}),
+    Example("list_missing_credit_notes"),
     Example("get_invoice"),
     Example("print_invoice"),
     Example("export_invoice"),

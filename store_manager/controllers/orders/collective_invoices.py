@@ -155,7 +155,7 @@ class CollectiveInvoices(StoreResource):
         """Issue one invoice for several sales on a customer's account.
 
         It has all of these sales, or is refused and uses no number. It books nothing, and its taxes are those of the
-        sales. Each refund, also an earlier one, gets a credit note by `POST /orders/{order_id}/invoices`.
+        sales. Each refund of them, also an earlier one, gets a credit note of its own.
         """
         _require_customer(user_id)
         details = invoices.read_details(body)

@@ -24,7 +24,7 @@ from store_manager.maintenance.audit.changes import ChangeCheck
 from store_manager.maintenance.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
 from store_manager.maintenance.audit.findings import Check, Finding, GracePeriod, Severity
 from store_manager.maintenance.audit.gift_cards import CardCheck
-from store_manager.maintenance.audit.invoices import InvoiceCheck
+from store_manager.maintenance.audit.invoices import InvoiceCheck, MissingCreditNoteCheck
 from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
 from store_manager.maintenance.audit.orders import OrderCheck
 from store_manager.maintenance.audit.purchasing import ConsignmentCheck
@@ -82,6 +82,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         JournalSumCheck(grace),
         ClosedMoneyCheck(grace),
         InvoiceCheck(grace),
+        MissingCreditNoteCheck(grace),
         AddressCheck(grace),
     ]
 

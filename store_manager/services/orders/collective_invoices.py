@@ -1,7 +1,7 @@
 """One invoice for several sales on a customer's account, and the sales that can be chosen for it.
 
 It adds up what the invoices of its sales would say, so no tax is computed again. It has whole sales: each refund has a
-credit note of its own. `store_manager.services.orders.invoices` numbers it, and cancels it.
+credit note of its own (`credit_notes`). `store_manager.services.orders.invoices` numbers it, and cancels it.
 
 Each line names its sale, because the table is too wide for a further column. If interrupted requests have pinned two
 sales to different series, these sales need two invoices.
@@ -19,10 +19,9 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import InvoiceExists, KeyReused, field_error
 from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.invoices import SALE_FIELDS, InvoiceLine, InvoiceTax, Misfit, SaleOfLine
-from store_manager.models.order_money import EntryKind
 from store_manager.money import ZERO
 from store_manager.services.money import accounts, bookings
-from store_manager.services.orders import invoice_contents, invoices, lifecycle, money_taken
+from store_manager.services.orders import credit_notes, invoice_contents, invoices, lifecycle, money_taken
 from store_manager.services.requests import paging
 from store_manager.services.shop import locations, shop
 from store_manager.utils import parallel
@@ -78,13 +77,16 @@ def issue(
         first = invoices.get(marks[0].number)
         _require_same_request(first, user_id, order_ids, details, key)
         key.mark_replayed()
+        credit_notes.follow_invoice(first, timezone)  # the first request may have been interrupted
         return first, True
     sales = [sale for _, sale in parallel.read_each(partial(_read_sale, user_id), order_ids)]
     if taken := next(filter(None, (sale.invoice for sale in sales)), None):
         invoice, is_new = invoices.read_marked(taken), False
+        if _has_exactly(invoice, order_ids):
+            credit_notes.follow_invoice(invoice, timezone)
     else:
-        draft = _draft(user_id, sales, details, timezone)
-        invoice, is_new = invoices.store(draft.replace(change_id=key.resource_id if key else None), timezone)
+        draft = _draft(user_id, sales, details, timezone).replace(change_id=key.resource_id if key else None)
+        invoice, is_new = credit_notes.store_invoice(draft, [sale.order for sale in sales], timezone)
     if key and invoice.change_id == key.resource_id:
         _require_same_request(invoice, user_id, order_ids, details, key)
     _require_same_sales(invoice, order_ids)
@@ -308,9 +310,9 @@ def _describe(
     booking = _find_booking(order)
     if booking is None or not _is_on_account(order, user_id):
         return None
-    refunds = [one for one in bookings.of_order(order) if one.kind == EntryKind.REFUND and invoices.has_goods(one)]
+    refunds = credit_notes.list_refunds(order)
     total = sum((item.amount for item in booking.items), ZERO)
-    refunded = sum((item.amount for refund in refunds for item in refund.items), ZERO)
+    refunded = sum((refund.total for refund in refunds), ZERO)
     if refunded >= total:
         return None
     return UninvoicedSale(
@@ -320,5 +322,5 @@ def _describe(
         total=total,
         on_account=invoices.read_settlement(order, booking, charges).on_account,
         refunded=refunded,
-        refund_entries=[refund.entries[0].number for refund in refunds],
+        refund_entries=[refund.entry for refund in refunds],
     )

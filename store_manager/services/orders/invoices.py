@@ -1,4 +1,4 @@
-"""Invoices and credit notes: issue, cancel, read, list. Each is a numbered copy of bookings, and books nothing.
+"""Invoices and credit notes: draft, store, cancel, read. Each is a numbered copy of bookings, and books nothing.
 
 Invariant: a booking has at most one invoice that stands, a series has no gap, and an invoice never changes. A wrong one
 is cancelled by a copy of the opposite kind. The documents of a booking take turns, and each has a slot of its own.
@@ -25,6 +25,7 @@ from zoneinfo import ZoneInfo
 from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import invoices as invoice_rows
+from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import (
     Conflict,
@@ -60,7 +61,7 @@ from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts, bookings, receipts
-from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken, refusals
+from store_manager.services.orders import baskets, invoice_contents, money_taken
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations, shop
@@ -68,7 +69,7 @@ from store_manager.services.system import restores, upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from datetime import date, datetime, tzinfo
     from decimal import Decimal
     from uuid import UUID
@@ -80,32 +81,6 @@ if TYPE_CHECKING:
 
 _NUMBER = re.compile(r"(\d{4}-\d\d(?:-R\d{10})?)-(\d{1,9})", re.ASCII)
 _PORTION = 50
-
-
-def issue(
-    order_id: UUID, timezone: tzinfo, entry: int | None = None, details: ChosenDetails | None = None
-) -> tuple[Invoice, bool]:
-    """Return the invoice of a sale or the credit note of a refund, and whether this call has issued it.
-
-    Raises `OrderNotFound`, `NotFound` for an unknown entry, `OrderStateConflict`, `InvoiceDetailsMissing`,
-    `InvoiceExists` if it has other details, and `OperationNotAllowed`.
-    """
-    order = lifecycle.get(order_id, serial=True)
-    if entry is None and not was_sold(order):
-        locations.require_allowed(order.location)
-        raise refusals.step_error(order, refusals.Step.INVOICE)
-    booking = receipts.choose_booking(order, entry)
-    locations.require_allowed(order.location, booking.figures.location)
-    details = (details or ChosenDetails()).cleaned()
-    latest = find_latest(order_id, serial=True)
-    mark = latest.get(booking.entries[0].number)
-    if mark and not mark.is_cancellation:
-        invoice, is_new = read_marked(mark), False
-    else:
-        draft = _draft(order, booking, details, latest, Basis(shop.read(), timezone))
-        invoice, is_new = store(draft.replace(revision=mark.revision + 1 if mark else None), timezone)
-    require_details(invoice, details)
-    return invoice, is_new
 
 
 def was_sold(order: Order) -> bool:
@@ -145,7 +120,13 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
         note=None,
     )
     _require_in_turn(draft)
+    outcomes.locate(url_of_order(draft.order_id))
     return store(draft, timezone)
+
+
+def url_of_order(order_id: UUID) -> str:
+    """Return where a caller reads the documents of an order."""
+    return f"/invoices?order_id={order_id}"
 
 
 def _choose_edition() -> int:
@@ -179,12 +160,13 @@ class Basis(NamedTuple):
     timezone: tzinfo
 
 
-def _draft(
-    order: Order, booking: bookings.Booking, details: ChosenDetails, latest: dict[int, Mark], basis: Basis
+def draft_next(
+    order: Order, booking: bookings.Booking, details: ChosenDetails, latest: dict[int, Mark], timezone: tzinfo
 ) -> Invoice:
     """Return the invoice of a sale or the credit note of a refund, without what `store` adds.
 
     `latest` has the last document of each of the order's bookings. A credit note has the details of its invoice.
+    Raises `OrderStateConflict`, `InvoiceDetailsMissing` and `RequestInvalid`.
     """
     _require_invoiceable(order, booking)
     is_sale = booking.kind == bookings.SALE
@@ -192,13 +174,14 @@ def _draft(
     if corrected:
         details = _take_over_details(corrected, details)
     settlement = read_settlement(order, booking, accounts.list_items(order) if is_sale else ())
-    draft = copy_booking(order, booking, details, settlement, basis)
+    draft = copy_booking(order, booking, details, settlement, Basis(shop.read(), timezone))
     if corrected:
         draft = draft.replace(corrects=corrected.number, corrects_issued_on=corrected.issued_on)
         sale = next(one for one in corrected.sales if one.order_id == order.head.order_id)
         draft.lines[0].destination = sale.destination
     invoice_contents.require_complete(draft)
-    return draft
+    cancellation = latest.get(draft.entry)
+    return draft.replace(revision=cancellation.revision + 1 if cancellation else None)
 
 
 def copy_booking(
@@ -334,15 +317,16 @@ def _day_at(location: str, moment: datetime, timezone: tzinfo) -> date:
     return clocks.day_of(moment, ZoneInfo(own) if own else timezone)
 
 
-def store(draft: Invoice, timezone: tzinfo) -> tuple[Invoice, bool]:
+def store(draft: Invoice, timezone: tzinfo, after_pinning: Callable[[], None] = lambda: None) -> tuple[Invoice, bool]:
     """Store a draft under the next number, and return it with True. If a slot is taken, return what has that instead.
 
+    `after_pinning` may still refuse the draft.
     Raises `SaleDoesNotFit` if the slots of several sales are bound to different series, and `Contended`.
     """
-    outcomes.locate(f"/invoices?order_id={draft.order_id}")
     issued_on = clocks.day_of(clocks.now(), timezone)  # one time zone, so that the dates of a series never go back
     draft = draft.replace(change_id=draft.change_id or uuid4(), issued_on=issued_on, issued_by=callers.caller_name())
     pins = _pin_all(draft)
+    after_pinning()
     series = pins[0].series
     for _ in conditional.attempts():
         last = invoice_rows.find_last_sequence(series)
@@ -460,8 +444,8 @@ def get(number: str) -> Invoice:
 
 def _read_order_locations(invoice: Invoice) -> list[str]:
     """Return where the orders of an invoice were placed. They may have been paid elsewhere."""
-    orders = parallel.read_each(lambda sale: lifecycle.get(sale.order_id), invoice.sales)
-    return sorted({order.location for _, order in orders})
+    orders = order_rows.find_many(sale.order_id for sale in invoice.sales)
+    return sorted({order.location for order in orders.values()}) or [invoice.location]
 
 
 def list_marks(order_id: UUID, *, serial: bool = False) -> list[Mark]:
@@ -501,11 +485,25 @@ def standing(order_id: UUID, *, serial: bool = False) -> dict[int, Mark]:
     return {entry: one for entry, one in find_latest(order_id, serial=serial).items() if not one.is_cancellation}
 
 
+def announce_change_of_customer(order: Order) -> None:
+    """Let the requests that are issuing an order's invoice know that this version of it may get another customer."""
+    Intent(Scope.INVOICING, order.head.order_id, clocks.now()).write()
+    with outcomes.preparing():
+        invoice_rows.announce_change(order.head.order_id, order.head.version)
+
+
+def is_begun(order_id: UUID) -> bool:
+    """Tell whether a document of an order is pinned and not issued. Its write may still arrive."""
+    pins = _list_present_pins(InvoicePin(order_id=order_id, restore=str(restores.find_time() or "")))
+    return not all(invoice_rows.find_mark(pin, serial=True) for pin in pins)
+
+
 def find_number(order_id: UUID, entry: int | None) -> str | None:
     """Return the number of the standing credit note of an entry, or by default of the sale's invoice."""
-    if not (issued := standing(order_id)):
+    issued = standing(order_id)
+    order = order_rows.find(order_id) if issued else None
+    if order is None:
         return None
-    order = lifecycle.get(order_id)
     corrected = next(
         (one.payment for one in order.entries if (one.number, one.kind) == (entry, EntryKind.CORRECTION)), entry
     )

@@ -78,6 +78,8 @@ def set_customer(
             rights.after_payment()
         if replaces and _has_special_prices(order):
             rights.to_pass_on_prices()
+        if invoices.was_sold(order):
+            _keep_invoice_out(order)
         # The time tells the points from all that came before, so it must be later, whatever this server's clock says.
         earlier = [order.head.updated_at, *(entry.at for entry in order.entries)]
         at = max(clocks.now(), max(earlier) + clocks.TICK)
@@ -147,6 +149,17 @@ def _require_possible(order: Order, replaces: UUID | None) -> None:
     else:
         return
     raise OrderStateConflict(message, order_status=head.status)
+
+
+def _keep_invoice_out(order: Order) -> None:
+    """Raise `OrderStateConflict` unless every invoice from now on notices the change of this version of the order."""
+    invoices.announce_change_of_customer(order)
+    if invoices.is_begun(order.head.order_id) or invoices.standing(order.head.order_id, serial=True):
+        message = (
+            "An invoice of the order was begun. Finish it with POST /orders/{order_id}/invoices, "
+            "and then cancel it with POST /invoices/{number}/cancellation."
+        )
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def _get_active(user_id: UUID) -> User:

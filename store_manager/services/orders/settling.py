@@ -1,7 +1,7 @@
 """Settles an order: applies its last change to the stock, the gift cards, the till and the journal, each exactly once.
 
-To settle is to apply the side effects, which `effects` lists. It is idempotent, so any process can finish it after
-a crash.
+To settle is to apply the side effects, which `effects` lists, and to issue the credit note of a refund. It is
+idempotent, so any process can finish it after a crash.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from store_manager.models.orders import (
     OrderStatus,
 )
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import effects, unused_addresses
+from store_manager.services.orders import credit_notes, effects, unused_addresses
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.requests import outcomes, till_notes
 from store_manager.utils import parallel
@@ -77,6 +77,8 @@ def apply_last_change(order: Order, product_ids: Iterable[UUID]) -> Applied:
     applied = Applied(done[0] if money else None, done[-1] if moves else {})
     if applied.values:  # they change the margin of the order
         sales_sums.note_change(order.head.created_at)
+    for book in (one for one in money if isinstance(one, effects.Book)):
+        credit_notes.follow_refund(order, book.booking)
     return applied
 
 

@@ -12,7 +12,7 @@ from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.customers import erasures
 from store_manager.services.customers.users import USERS
 from store_manager.services.money import card_bookings
-from store_manager.services.orders import crash_recovery
+from store_manager.services.orders import crash_recovery, credit_notes
 from store_manager.services.purchasing import settling
 from store_manager.services.recovery import fences, unlisted_changes
 
@@ -79,6 +79,9 @@ KINDS = {
     Scope.REVALUING: IntentKind("orders"),
     Scope.LINKING: IntentKind("orders"),
     Scope.INVOICING: IntentKind("invoice_pins"),
+    Scope.CREDITING: IntentKind(
+        task=Task("crediting", lambda key, times: credit_notes.finish_invoice(key, times.intended_at))
+    ),
     Scope.ERASING: IntentKind(task=Task("erasures", lambda key, _: erasures.finish(key), key_name="user_id")),
     Scope.PAYING_OUT: IntentKind(
         "gift_cards", Task("payouts", lambda key, _: card_bookings.finish(key), key_name="card_id")

@@ -16,6 +16,7 @@ The same request ends these, with the same `Idempotency-Key` if it had one:
 - A quote is withdrawn, and the one that replaces it is missing.
 - A product has forgotten a former SKU that another product still has. Scans are right meanwhile.
 - A new account is only an empty card.
+- An invoice whose write arrived after its recovery lacks the credit notes of earlier refunds. Home lists them.
 - A match has only created its supplier.
 
 Something else ends these:

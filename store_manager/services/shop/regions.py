@@ -1,7 +1,7 @@
 """The currency and the time zone that apply: the setting of this process if it is set, else the owner's choice.
 
-Only this module and the start of a process read the two settings. Nothing here sends a statement, so a process
-first calls `currency_changes.prepare`.
+Only this module and the start of a process read the two settings. A process first calls
+`currency_changes.prepare`, so that nothing here sends a statement.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo
 
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import Conflict
 from store_manager.services.shop import currencies, shop
 
@@ -16,6 +17,9 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 SETTING, CHOICE, DEFAULT, PRICES = "SETTING", "CHOICE", "DEFAULT", "PRICES"
+
+_timezone_setting = StoreCache[str](lambda: "")
+"""The `STORE_TIMEZONE` of this process."""
 
 
 def currency_of(settings: Settings) -> str:
@@ -26,6 +30,16 @@ def currency_of(settings: Settings) -> str:
 def timezone_of(settings: Settings) -> ZoneInfo:
     """Return the time zone of the store's days. A location may have its own."""
     return ZoneInfo(settings.store_timezone or shop.remembered().chosen_timezone or "UTC")
+
+
+def remember_timezone(settings: Settings) -> None:
+    """Keep the setting of this process for `timezone_of_process`."""
+    _timezone_setting.value = settings.store_timezone
+
+
+def timezone_of_process() -> ZoneInfo:
+    """Return `timezone_of` the settings of this process, for work that recovery may do in the place of a request."""
+    return ZoneInfo(_timezone_setting.value or shop.current().chosen_timezone or "UTC")
 
 
 def require_choosable(settings: Settings, currency: str | None, timezone: str | None) -> None:

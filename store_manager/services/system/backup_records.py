@@ -120,9 +120,14 @@ def describe_overdue(age_s: float | None, alarm_hours: int) -> str | None:
     return f"{last}, and BACKUP_ALARM_HOURS is {alarm_hours}: run `store-manager backup`, and check its schedule"
 
 
+def is_restoring() -> bool:
+    """Tell whether a restore has begun and not finished. Sends one statement."""
+    return bool(metadata_rows.find(RESTORING))
+
+
 def require_finished_restore() -> None:
     """Raise `DatabaseUnavailable` while the keyspace has only a part of a backup."""
-    if metadata_rows.find(RESTORING):
+    if is_restoring():
         raise DatabaseUnavailable(
             "A restore has not finished. If it was interrupted, run `store-manager restore` again"
         )

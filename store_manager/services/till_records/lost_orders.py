@@ -25,7 +25,7 @@ from store_manager.models.stocks import Action, StockPlace
 from store_manager.models.till_records import Remark
 from store_manager.services.indexes import change_log, order_listings, sales_sums
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import effects, lifecycle, quote_claims, settling, stock_replay
+from store_manager.services.orders import credit_notes, effects, lifecycle, quote_claims, settling, stock_replay
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, flows, reservations
 from store_manager.services.stock.operations import Operation
@@ -68,6 +68,8 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     for booking in (one.booking for one in effects.books_of(order)):
         lost_postings.book(booking, printed.get(booking.entries[0].number), record)
     sales_sums.note_change(head.created_at)
+    # The lost store has numbered these credit notes, so only a person may issue them again.
+    credit_notes.list_as_missing(credit_notes.list_uncredited(order))
     sold = {line.row.product_id for line in order.present_lines if line.row.sku != GIFT_CARD}
     if sold - product_rows.find_many(sold).keys():
         remarks.add(Remark.PRODUCT_UNKNOWN)

@@ -22,7 +22,7 @@ from store_manager.models.facts import CURRENCY
 from store_manager.money import minor_unit
 from store_manager.services.catalogue import products, sample_products
 from store_manager.services.orders import queries
-from store_manager.services.shop import currencies, shop
+from store_manager.services.shop import currencies, regions, shop
 from store_manager.services.shop.currencies import CurrencyState, State
 from store_manager.services.valuation import valuations
 from store_manager.services.valuation.bases import Basis
@@ -41,6 +41,7 @@ def prepare(settings: Settings) -> None:
     Raises `SettingError` if the prices of the store are in another currency.
     """
     shop.read()
+    regions.remember_timezone(settings)
     wanted = settings.store_currency
     if currencies.read() == State(wanted or currencies.current(), CurrencyState.FIXED):
         return  # the usual start needs no more nodes than a read

@@ -44,6 +44,7 @@ from store_manager.services.orders import (
     lifecycle,
     placing,
     sales,
+    single_invoices,
 )
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.invoice_contents import ChosenDetails
@@ -206,7 +207,7 @@ def the_stock_has_some_hand_overs_of_an_order(shop):
 @story
 def invoices_are_issued_between_the_reads(shop):
     def issue(order_id):
-        return invoices.issue(order_id, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0]
+        return single_invoices.issue(order_id, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0]
 
     shop_settings.change(SELLER)
     saved, lost = shop.sell(), shop.sell()
@@ -237,7 +238,7 @@ def several_sales_are_invoiced_together_between_the_reads(shop):
     yield "orders"
     issue([lost])
     yield RESTORED
-    assert invoices.issue(saved[1], UTC)[0].lines == first.lines
+    assert single_invoices.issue(saved[1], UTC)[0].lines == first.lines
     invoices.cancel(first.number, UTC)
     assert issue([*saved, lost]).number.startswith(f"{first.series}-R")
 

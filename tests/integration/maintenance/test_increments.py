@@ -16,7 +16,7 @@ from store_manager.maintenance.backups.tables import CLOSED
 from store_manager.models.parties import Party
 from store_manager.services.customers import erasures
 from store_manager.services.money import books, gift_cards, shifts
-from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales
+from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales, single_invoices
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.orders.payment_entries import Tender
@@ -70,8 +70,8 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     placing.place(Basket([Item(product.product_id, 1, note="Frame 7")], "CAD", user_id=user.user_id, reference="WEB-7"))
     TillClient(app).call("PUT", f"/orders/{sold}/customer", user_id=user.user_id)
     TillClient(app).call("PUT", f"/orders/{moved}/customer", user_id=user.user_id, replaces=former.user_id)
-    invoices.cancel(invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0].number, UTC)
-    invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))
+    invoices.cancel(single_invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0].number, UTC)
+    single_invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))
     api = TillClient(app)
     on_account = {"user_id": open_account(api), "payments": ON_ACCOUNT}
     invoice_together(api, [api.sell({"product_id": product.product_id, "quantity": 1}, **on_account) for _ in range(2)])

@@ -17,9 +17,9 @@ from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
 from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
 from store_manager.models.parties import Party
-from store_manager.services.orders import invoices
+from store_manager.services.orders import invoices, single_invoices
 from tests.support.crashes import crash_in
-from tests.support.shop.invoices import BUYER, GERMAN, IBAN, SELLER, invoicing_shop
+from tests.support.shop.invoices import BUYER, GERMAN, IBAN, SELLER, failing_credit_notes, invoicing_shop
 from tests.support.shop.locations import limit_caller
 from tests.support.shop.sale_items import CARD, new_item, one, pick
 
@@ -87,24 +87,25 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_without_moving_money_or_s
 def test_the_credit_notes_of_an_invoice_are_cancelled_before_it_and_then_name_the_new_buyer(api, item):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, refund = issue(api, sale), issue(api, sale, entry=2)
+    wrong, refund = issue(api, sale), issue(api, sale, 200, entry=2)
     assert refund["number"] in cancel(api, wrong, 409)["detail"]
     assert pick(cancel(api, refund), "kind total corrects") == ("INVOICE", "12.00", refund["number"])
     cancel(api, wrong)
     assert "first issue" in api.on(sale, "invoices", status=409, entry=2)["detail"]
     right = issue(api, sale, buyer=GERMAN)
-    assert pick(api.on(sale, "invoices", status=201, entry=2), "corrects buyer") == (right["number"], right["buyer"])
+    assert pick(api.on(sale, "invoices", status=200, entry=2), "corrects buyer") == (right["number"], right["buyer"])
 
 
 @pytest.mark.parametrize("cancels_first", [True, False])
 def test_no_credit_note_names_an_invoice_that_a_colleague_cancels_meanwhile(api, item, monkeypatch, cancels_first):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, pin = issue(api, sale), invoice_rows.pin
+    with failing_credit_notes():
+        wrong, pin = issue(api, sale), invoice_rows.pin
 
     def let_a_colleague_act(wanted, *more):
         monkeypatch.setattr(invoice_rows, "pin", pin)
-        _ = invoices.cancel(wrong["number"], UTC) if cancels_first else invoices.issue(wanted.order_id, UTC, 2)
+        _ = invoices.cancel(wrong["number"], UTC) if cancels_first else single_invoices.issue(wanted.order_id, UTC, 2)
         return pin(wanted, *more)
 
     monkeypatch.setattr(invoice_rows, "pin", let_a_colleague_act)
@@ -117,8 +118,9 @@ def test_no_credit_note_names_an_invoice_that_a_colleague_cancels_meanwhile(api,
 def test_nor_does_it_when_the_colleague_acts_in_the_next_month(api, item, monkeypatch, travel, year, cancels_first):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, insert, order_id = issue(api, sale), invoice_rows.insert, UUID(sale["order_id"])
-    steps = [partial(invoices.issue, order_id, UTC, 2), partial(invoices.cancel, wrong["number"], UTC)]
+    with failing_credit_notes():
+        wrong, insert, order_id = issue(api, sale), invoice_rows.insert, UUID(sale["order_id"])
+    steps = [partial(single_invoices.issue, order_id, UTC, 2), partial(invoices.cancel, wrong["number"], UTC)]
 
     def let_a_colleague_act(invoice):
         monkeypatch.setattr(invoice_rows, "insert", insert)
@@ -135,7 +137,8 @@ def test_nor_does_it_when_the_colleague_acts_in_the_next_month(api, item, monkey
 def test_two_documents_of_an_order_that_are_pinned_at_once_wait_in_one_series(api, item, monkeypatch, travel):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, pin = issue(api, sale), invoice_rows.pin
+    with failing_credit_notes():
+        wrong, pin = issue(api, sale), invoice_rows.pin
 
     def let_a_colleague_begin(*values):
         monkeypatch.setattr(invoice_rows, "pin", pin)
@@ -145,7 +148,7 @@ def test_two_documents_of_an_order_that_are_pinned_at_once_wait_in_one_series(ap
 
     monkeypatch.setattr(invoice_rows, "pin", let_a_colleague_begin)
     with travel.to(datetime(2039, 1, 31, 23, 59)):  # noqa: DTZ001
-        assert invoices.issue(UUID(sale["order_id"]), UTC, 2)[0].series == "2039-02"
+        assert single_invoices.issue(UUID(sale["order_id"]), UTC, 2)[0].series == "2039-02"
 
 
 def test_a_credit_note_follows_the_corrected_method_of_its_refund(api, item):
@@ -153,7 +156,7 @@ def test_a_credit_note_follows_the_corrected_method_of_its_refund(api, item):
     api.on(sale, "returns", items=[one(item)])
     for entry in (1, 2):
         api.call("PATCH", f"/orders/{sale['order_id']}/payment", method="CARD", entry=entry)
-    assert [issue(api, sale, entry=entry)["on_account"] for entry in (1, 2)] == ["0.00", "0.00"]
+    assert [issue(api, sale, None, entry=entry)["on_account"] for entry in (1, 2)] == ["0.00", "0.00"]
 
 
 @pytest.mark.parametrize(("paid", "due", "process"), [(0, "120.00", "B1"), (50, "70.00", "B1"), (120, "0.00", "B2")])
@@ -222,7 +225,7 @@ def test_the_papers_of_an_offline_sale_that_passed_the_limit_add_up_to_its_debt(
     assert add_up(invoice, note) == [debt] * 2
     for wrong in (note, invoice):
         cancel(api, wrong)
-    papers = [issue(api, sale), issue(api, sale, entry=note["entry"])]
+    papers = [issue(api, sale), issue(api, sale, 200, entry=note["entry"])]
     assert add_up(*papers) == [debt] * 2
     assert add_up(*papers, take_back(10 - returned)) == ["0.00"] * 2
     assert None not in [line["invoice_number"] for line in api.get(f"/users/{user_id}/account/statement")["lines"]]
@@ -238,7 +241,7 @@ def test_an_invoice_less_its_credit_note_is_the_debt_of_an_offline_sale_past_the
     assert (invoice["on_account"], note["on_account"], api.get(account)["debt"]) == ("120.00", "12.00", "108.00")
     for wrong in (note, invoice):
         cancel(api, wrong)
-    assert [issue(api, sale, **entry)["on_account"] for entry in ({}, {"entry": 3})] == ["120.00", "12.00"]
+    assert [issue(api, sale, None, **entry)["on_account"] for entry in ({}, {"entry": 3})] == ["120.00", "12.00"]
 
 
 def test_each_line_multiplies_out(api, item):

@@ -44,7 +44,7 @@ def test_an_invoice_and_its_credit_note_keep_the_delivery_address_after_the_orde
     invoice = issue(api, sale, exemption_kind="INTRA_EU")
     api.on(sale, "address", "DELETE")
     api.on(sale, "returns", items=[one(item)])
-    for document in (invoice, issue(api, sale, entry=2)):
+    for document in (invoice, api.on(sale, "invoices", entry=2)):
         assert in_xml(api, document, *SHIP_TO) == ["Chantier <Nord>", "Bruxelles", "BE"]
         assert "Adresse de livraison\nChantier <Nord>\n3, quai Vert\n1000 Bruxelles\nBelgique" in text_of(
             api, document, "fr"

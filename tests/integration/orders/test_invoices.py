@@ -17,13 +17,13 @@ from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
 from store_manager.models.parties import Party
 from store_manager.services.mail.sending import Sender
-from store_manager.services.orders import invoices
+from store_manager.services.orders import single_invoices
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.system import restores
 from tests.support.crashes import crash_at_each_write, crash_in
 from tests.support.planted.planted_bugs import InProcess
 from tests.support.servers.mail_servers import mail_server, with_settings
-from tests.support.shop.invoices import BUYER, SELLER, invoicing_shop
+from tests.support.shop.invoices import BUYER, SELLER, failing_credit_notes, invoicing_shop
 from tests.support.shop.locations import limit_caller
 from tests.support.shop.sale_items import CARD, new_item, one, pick
 from tests.support.waiting import until
@@ -53,7 +53,7 @@ def audit(series):
 
 
 def issue_directly(order):
-    return invoices.issue(UUID(order["order_id"]), UTC, details=ChosenDetails(buyer=Party(**BUYER)))
+    return single_invoices.issue(UUID(order["order_id"]), UTC, details=ChosenDetails(buyer=Party(**BUYER)))
 
 
 def test_a_sale_has_one_invoice_that_never_changes(api, item):
@@ -98,7 +98,8 @@ def test_each_refund_has_a_credit_note_that_names_the_invoice(api, item):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
     assert "first issue" in issue(api, sale, 409, entry=2)["detail"]
-    invoice = issue(api, sale)
+    with failing_credit_notes():
+        invoice = issue(api, sale)
     issue(api, sale, 400, entry=2, buyer=BUYER | {"name": "Other"})
     note = api.on(sale, "invoices", entry=2)
     assert pick(note, "kind total corrects buyer") == ("CREDIT_NOTE", "12.00", invoice["number"], invoice["buyer"])
@@ -208,13 +209,13 @@ def test_the_invoicers_of_chaos_keep_their_rules_when_responses_are_lost(api, it
 
 
 def test_a_crash_at_any_write_leaves_no_gap(api, item, database, travel):
-    sales = [api.sell(item) for _ in range(7)]
+    sales = [api.sell(item) for _ in range(12)]
     with travel.to(datetime(2031, 3, 5)):  # noqa: DTZ001
         assert crash_at_each_write(database, (partial(issue_directly, sale) for sale in sales)) >= 2
-        assert sorted(issue_directly(sale)[0].number for sale in sales) == [f"2031-03-000{n}" for n in range(1, 8)]
+        assert sorted(issue_directly(sale)[0].number for sale in sales) == [f"2031-03-{n:04}" for n in range(1, 13)]
     first = api.get("/invoices?month=2031-03&limit=3")
     rest = api.get(f"/invoices?month=2031-03&cursor={first['next']}")
-    assert [each["sequence"] for each in first["invoices"] + rest["invoices"]] == [7, 6, 5, 4, 3, 2, 1]
+    assert [each["sequence"] for each in first["invoices"] + rest["invoices"]] == list(range(12, 0, -1))
 
 
 def test_an_interrupted_invoice_stays_in_its_month_but_not_after_a_restore(api, item, travel):

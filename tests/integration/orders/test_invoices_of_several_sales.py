@@ -18,11 +18,19 @@ from store_manager.errors import InvoiceExists
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
 from store_manager.services.mail.sending import Sender
-from store_manager.services.orders import collective_invoices, invoices
+from store_manager.services.orders import collective_invoices, single_invoices
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from tests.support.crashes import crash_in
 from tests.support.servers.mail_servers import mail_server, with_settings
-from tests.support.shop.invoices import BUYER, ON_ACCOUNT, SELLER, invoice_together, invoicing_shop, open_account
+from tests.support.shop.invoices import (
+    BUYER,
+    ON_ACCOUNT,
+    SELLER,
+    failing_credit_notes,
+    invoice_together,
+    invoicing_shop,
+    open_account,
+)
 from tests.support.shop.locations import add_till, limit_caller
 from tests.support.shop.sale_items import new_item, one, pick
 
@@ -93,7 +101,11 @@ def test_a_month_on_account_has_one_invoice_with_the_taxes_that_were_booked(api,
         *("Due date | 27 March 2041", "Period | 4 March 2041 to 20 March 2041", "Your order | PO 7"),
         f"Sale {sales[0]['number']} of 4 March 2041, Site <4> · $0.99 including taxes",
         f"Sale {sales[3]['number']} of 20 March 2041, $32.40 including taxes",
-        *("Total before tax | $29.46", "VAT 20% on $29.46, rounded for each sale | $5.91", "Total (CAD) | $35.37"),  # 20 % would be 5.89
+        *(
+            "Total before tax | $29.46",
+            "VAT 20% on $29.46, rounded for each sale | $5.91",
+            "Total (CAD) | $35.37",
+        ),  # 20 % would be 5.89
         *("Paid | $1.50", "Amount due | $33.87", "Discounts: Trade"),
     ]
     assert [line for line in lines_of(api, invoice) if line in expected] == expected
@@ -129,7 +141,8 @@ def test_after_a_return_the_paper_and_the_mail_ask_for_what_remains(api, sell, i
     with travel.to(day_of(2043, 3, 4)):
         sale = sell()
         bring_back()
-        invoice = invoice_together(api, [sale]) if is_collective else api.on(sale, "invoices")
+        with failing_credit_notes():
+            invoice = invoice_together(api, [sale]) if is_collective else api.on(sale, "invoices")
         assert sums()[1:3] == ["Returns without a credit note yet | \u2212$12.00", "Still due on 4 March 2043 | $24.00"]
         note = api.on(sale, "invoices", entry=2)
         api.call("POST", f"/users/{user_id}/account/payments", amount=5, method="CARD")
@@ -303,7 +316,9 @@ def test_of_a_single_and_a_collective_invoice_at_once_only_one_is_issued(api, se
 
     def let_a_colleague_be_first(invoice):
         monkeypatch.setattr(invoice_rows, "insert", insert)
-        issued.append(issue_directly(sales) if collective_wins else invoices.issue(UUID(sales[1]["order_id"]), UTC)[0])
+        issued.append(
+            issue_directly(sales) if collective_wins else single_invoices.issue(UUID(sales[1]["order_id"]), UTC)[0]
+        )
         return insert(invoice.replace(sequence=invoice.sequence + 1))  # only the mark of the sale can refuse this
 
     monkeypatch.setattr(invoice_rows, "insert", let_a_colleague_be_first)
@@ -336,11 +351,12 @@ def test_overlapping_invoices_at_once_share_no_sale_and_leave_no_gap(sell, trave
 def test_no_credit_note_of_a_later_sale_slips_in_before_the_cancellation(api, item, sell, monkeypatch):
     sales, insert = [sell(), sell()], invoice_rows.insert
     api.on(sales[1], "returns", items=[one(item)])
-    invoice = invoice_together(api, sales)
+    with failing_credit_notes():
+        invoice = invoice_together(api, sales)
 
     def let_a_colleague_be_first(cancellation):
         monkeypatch.setattr(invoice_rows, "insert", insert)
-        invoices.issue(UUID(sales[1]["order_id"]), UTC, 2)
+        single_invoices.issue(UUID(sales[1]["order_id"]), UTC, 2)
         return insert(cancellation)
 
     monkeypatch.setattr(invoice_rows, "insert", let_a_colleague_be_first)

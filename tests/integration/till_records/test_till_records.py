@@ -30,6 +30,7 @@ from store_manager.services.till_records.records import Record
 from tests.support import audits, backups
 from tests.support.database.keyspaces import own_keyspace, used
 from tests.support.shop import shops
+from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.locations import NORTH, add_till
 from tests.support.shop.tills import TillClient, pick
 
@@ -142,6 +143,9 @@ def use_account(till):
     till.request("PATCH", cheque, {"method": "CHEQUE"})
     till.request("PUT", path, {"limit": 2})
     till.request("DELETE", cheque)
+    for method in ("STORE_CREDIT", "STORE_ACCOUNT"):
+        till.post("/returns", {"items": till.items(), "method": method, "user_id": user_id, "till": till.till})
+    till.post(f"{path}/payments", {"amount": "2.00", "method": "STORE_CREDIT", "till": till.till})
     return till.get(f"{path}/statement")
 
 
@@ -229,6 +233,8 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
     seen.never_restored = front.get("/restore"), front.post("/restore/uploads", {}, status=409)
     front.move_cash("FLOAT", "100.00")
     early = SimpleNamespace(sale=front.sell_units(2), card=front.sell_card("30.00"))
+    shop.change(SELLER | {"country": "CA"})
+    seen.invoice = front.post(f"/orders/{early.sale['order_id']}/invoices", {"buyer": BUYER})
     early.order = front.post("/orders", {"items": front.items()})
     early.larger_order = TillClient(app).post("/orders", {"items": front.items(3)})
     group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
@@ -392,6 +398,15 @@ def test_an_account_has_the_same_debt_and_terms_as_before_the_loss(story):
     assert [pick(one, "kind debt method") for one in found["lines"]] == [
         pick(one, "kind debt method") for one in story.statement["lines"]
     ]
+    assert story.side.post("/gift-cards/lookup", {"user_id": found["user_id"]})["balance"] == "9.50"
+
+
+def test_a_lost_credit_note_waits_for_a_person_and_then_gets_a_number_of_the_new_series(story):
+    order_id, front = story.invoice["order_id"], story.front
+    assert [one["number"] for one in front.get("/invoices")["invoices"]] == [story.invoice["number"]]
+    [refund] = front.get("/invoices/reports/missing-credit-notes")["refunds"]
+    note = front.post(f"/orders/{refund['order_id']}/invoices", {"entry": refund["entry"]})
+    assert (note["order_id"], note["corrects"], "-R" in note["series"]) == (order_id, story.invoice["number"], True)
 
 
 def test_a_limit_that_had_to_be_raised_is_reported_with_the_sale_and_its_return(story):

@@ -10,7 +10,7 @@ from tests.support.effects.locations import in_chain
 from tests.support.effects.promotions import promote
 from tests.support.effects.tills import day
 from tests.support.servers.mail_servers import SENDER, with_settings
-from tests.support.shop.invoices import BUYER, IBAN, SELLER
+from tests.support.shop.invoices import BUYER, IBAN, SELLER, failing_credit_notes
 from tests.support.shop.locations import NORTH
 
 OTHER = {"street": "1, quai Vert", "postcode": "1000", "city": "Bruxelles", "country": "BE", "tax_number": "BE1"}
@@ -99,6 +99,18 @@ def report_uninvoiced_sales(shop):
     account, _ = sales_on_account(shop)
     vary = {"?from": day(2), "?cursor": shop.send("GET", account)["card_id"]}
     return Call("/users/reports/uninvoiced-sales", vary=vary, only=("customers",))
+
+
+def refund(shop, order_id):
+    shop.send("POST", f"/orders/{order_id}/returns", {"refund": "1.00"})
+
+
+@case("list_missing_credit_notes")
+def list_missing_credit_notes(shop):
+    with failing_credit_notes():
+        for _ in range(2):
+            refund(shop, invoice(shop)["order_id"])
+    return shop.pages("/invoices/reports/missing-credit-notes", {})
 
 
 @case("list_invoices")

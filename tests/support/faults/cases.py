@@ -439,6 +439,26 @@ def pay_account_by_cheque(shop):
     return Call(f"{accounts.account(shop)}/payments", {"amount": 20, "method": "CHEQUE", "reference": "4711"})
 
 
+def return_to(method, shop, account):
+    return Call("/returns", units(shop.product(5)) | {"user_id": account.split("/")[2], "method": method})
+
+
+case("return_without_order-to_account")(lambda shop: return_to("STORE_ACCOUNT", shop, accounts.account(shop)))
+
+
+@case("pay_account-by_store_credit")
+def pay_account_by_store_credit(shop):
+    returned = return_to("STORE_CREDIT", shop, account := accounts.account(shop))
+    shop.send("POST", returned.url, returned.body)
+    return Call(f"{account}/payments", till(shop) | {"amount": 2, "method": "STORE_CREDIT"})
+
+
+@case("reverse_account_payment-to_store_credit")
+def reverse_payment_by_store_credit(shop):
+    call = pay_account_by_store_credit(shop)
+    return Call(f"{call.url}/{shop.send('POST', call.url, call.body)['payment_id']}")
+
+
 @case("correct_payment-to_a_cheque")
 def correct_to_cheque(shop):
     return Call(f"/orders/{sales.sell(shop)}/payment", {"method": "CHEQUE", "reference": "4711"})
@@ -569,6 +589,32 @@ def cancel_collective_invoice(shop):
     account, order_ids = invoices.sales_on_account(shop)
     wrong = shop.send("POST", f"{account}/invoices", {"order_ids": order_ids})
     return Call(f"/invoices/{wrong['number']}/cancellation")
+
+
+@case("return_items-invoiced")
+def return_invoiced_goods(shop):
+    return Call(f"/orders/{invoices.invoice(shop)['order_id']}/returns", {"refund": "1.00"})
+
+
+@case("return_items-without_credit_note")
+def return_goods_of_a_shop_without_an_address(shop):
+    call = return_invoiced_goods(shop)
+    shop.send("PATCH", "/shop", {"city": None})
+    return call
+
+
+@case("issue_invoice-refunded")
+def invoice_a_refunded_sale(shop):
+    _, (order_id, _) = invoices.sales_on_account(shop)
+    invoices.refund(shop, order_id)
+    return Call(f"/orders/{order_id}/invoices", {})
+
+
+@case("issue_collective_invoice-refunded")
+def invoice_refunded_sales(shop):
+    account, order_ids = invoices.sales_on_account(shop)
+    invoices.refund(shop, order_ids[1])
+    return Call(f"{account}/invoices", {"order_ids": order_ids})
 
 
 @case("issue_invoice-again")

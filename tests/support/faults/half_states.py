@@ -45,6 +45,10 @@ HALF_STATES = (
     HalfState("A quote is withdrawn, and the one that replaces it is missing", "save_quote-replacement"),
     HalfState("A product has forgotten a former SKU that another product still has", "change_product-giving_up"),
     HalfState("A new account is only an empty card", "set_account-new", r"/gift-cards/\S+ "),
+    HalfState(
+        "An invoice whose write arrived after its recovery lacks the credit notes of earlier refunds",
+        "issue_(collective_)?invoice-refunded",
+    ),
     HalfState("A match has only created its supplier", "set_supplier_match-new"),
     HalfState(
         "A closed shift is not in the journal yet",

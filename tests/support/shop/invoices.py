@@ -1,5 +1,9 @@
 """A shop that can issue invoices, and a buyer."""
 
+from unittest.mock import patch
+
+from store_manager.errors import OrderStateConflict
+from store_manager.services.orders import credit_notes
 from tests.support.shop.tills import configured_shop
 
 SELLER = {
@@ -32,3 +36,8 @@ def invoice_together(api, sales, status=201, **body):
 
 def invoicing_shop(preset="france", **settings):
     return configured_shop(preset, **SELLER | settings)
+
+
+def failing_credit_notes():
+    """Let no credit note be issued inside the block, so that the refunds are listed as lacking one."""
+    return patch.object(credit_notes, "issue", side_effect=OrderStateConflict("The invoice has just been cancelled."))

@@ -22,12 +22,13 @@ from store_manager.maintenance.audit.findings import Code, Finding
 from store_manager.services.access import first_key, keys
 from store_manager.services.events import deliveries, watermark
 from store_manager.services.mail import messages, sending, smtp
-from store_manager.services.orders import shown_orders
+from store_manager.services.orders import credit_notes, shown_orders
 from store_manager.services.printers import connections as printers
 from store_manager.services.recovery import recovery
 from store_manager.services.system import alarms, backup_records, kept_backups
 from store_manager.services.upkeep import alarm_mails, jobs
 from store_manager.settings import Settings
+from tests.support.shop.invoices import failing_credit_notes
 from tests.support.warnings import produces
 
 
@@ -55,6 +56,15 @@ def each_job_without_a_database(monkeypatch):
         with monkeypatch.context() as patch, suppress(StopIteration):
             patch.setattr(jobs, "time", Mock(sleep=Mock(side_effect=[None])))  # the second round does not begin
             jobs.repeat(job, require_database=lose_database)
+
+
+@produces(
+    "log credit_note_missing: The credit note of a refund could not be issued. The invoice has just been cancelled."
+)
+def a_credit_note_that_is_not_issued(monkeypatch):
+    monkeypatch.setattr(credit_notes, "list_as_missing", Mock())
+    with failing_credit_notes():
+        credit_notes._issue_or_list(Mock(), None, Mock())
 
 
 @produces(

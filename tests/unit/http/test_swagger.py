@@ -151,7 +151,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("POST /orders/{order_id}/invoices", "GET /invoices", "GET /invoices/{number}", "GET /invoices/{number}.html"),
         *("GET /invoices/{number}.xml", "POST /invoices/{number}/mails", "POST /invoices/{number}/cancellation"),
         *("GET /users/{user_id}/account/uninvoiced-sales", "POST /users/{user_id}/account/invoices"),
-        "GET /users/reports/uninvoiced-sales",
+        *("GET /users/reports/uninvoiced-sales", "GET /invoices/reports/missing-credit-notes"),
         *(f"{method} /shop/logo" for method in ("GET", "PUT", "DELETE")),
         *("POST /orders/quote.html", "POST /orders/quote/mails"),
         *("POST /quotes", "GET /quotes", "GET /quotes/{quote_id}", "GET /quotes/{quote_id}/quote.html"),

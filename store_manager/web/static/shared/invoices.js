@@ -162,6 +162,29 @@ function listRefunds(order) {
   return refunds.filter((one, index) => one.at !== refunds[index - 1]?.at);
 }
 
+/** Return the documents that neither cancel one nor are cancelled. @param {Invoice[]} invoices */
+const selectStanding = (invoices) =>
+  invoices.filter((one) => !one.is_cancellation && one.payment_status !== "CANCELLED");
+
+/** Prints the credit note of the refund that has this entry, or says that it is missing. @param {{ orderId: string, entry: number }} props */
+export function CreditNoteButton({ orderId: order_id, entry }) {
+  const { data } = useLoad(async () => {
+    const request = { query: { order_id, limit: 100 }, quiet: true };
+    const standing =
+      usesInvoices() && may("list_invoices") ? selectStanding((await call("GET", "/invoices", request)).invoices) : [];
+    if (standing.length === 0) {
+      return null;
+    }
+    const order = await call("GET", "/orders/{order_id}", { path: { order_id }, quiet: true });
+    const refund = listRefunds(order).find(({ at }) => at === order.entries[entry - 1]?.at);
+    return refund ? { note: standing.find((one) => one.kind === "CREDIT_NOTE" && one.entry === refund.number) } : null;
+  }, [order_id, entry]);
+  const number = data?.note?.number;
+  return number
+    ? h(Action, { class: "quiet", run: () => printInvoice(number) }, t("print_credit_note"))
+    : data && h("p", null, t("credit_note_missing"));
+}
+
 /** Return the labels of what an invoice of this order needs, and the shop's settings lack. @param {Order} order */
 function listLacking({ taxes }) {
   const settings = /** @type {Schema<"Shop">} */ (shop());
@@ -189,8 +212,7 @@ function InvoiceDialog({ order_id, onClose }) {
       call("GET", "/orders/{order_id}", { path: { order_id } }),
       call("GET", "/invoices", { query: { order_id, limit: 100 } }),
     ]);
-    const cancelled = invoices.filter((one) => one.is_cancellation).map((one) => one.corrects);
-    const standing = invoices.filter((one) => !one.is_cancellation && !cancelled.includes(one.number));
+    const standing = selectStanding(invoices);
     const path = { user_id: String(order.user_id) };
     const needsCustomer = order.user_id && standing.length === 0;
     const customer = needsCustomer ? await call("GET", "/users/{user_id}", { path }).catch(() => null) : null;

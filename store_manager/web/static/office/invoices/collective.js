@@ -44,19 +44,6 @@ async function readSales(user_id, month) {
   return sales.reverse();
 }
 
-/** An invoice has whole sales, so each earlier refund gets its credit note. Return the sales that lack one. @param {Sale[]} sales */
-async function issueCreditNotes(sales) {
-  /** @type {Set<string>} */
-  const lacking = new Set();
-  for (const { order_id, order_number, refund_entries } of sales) {
-    for (const entry of refund_entries) {
-      const request = { path: { order_id }, body: { entry } };
-      await call("POST", "/orders/{order_id}/invoices", request).catch(() => lacking.add(order_number));
-    }
-  }
-  return [...lacking];
-}
-
 /** Return what the invoice's form begins with. @param {Schema<"User">} customer @param {string} order_id The first sale. */
 async function readBasis(customer, order_id) {
   const [order, { invoices }] = await Promise.all([
@@ -119,18 +106,9 @@ function Choice({ customer, sales, month }) {
   /** @param {Omit<Schema<"InvoiceNew">, "entry">} details */
   async function issue(details) {
     const request = { path: { user_id }, body: { ...details, order_ids: idsOf(chosen) } };
-    // A till may have refunded since the page opened. Once the invoice exists, the list no longer has its sales.
-    const present = new Map((await readSales(user_id, month)).map((sale) => [sale.order_id, sale]));
     const invoice = await callOnce("POST", "/users/{user_id}/account/invoices", request).catch(leaveOutRefused);
     const others = sales.length - chosen.length;
-    const lacking = await issueCreditNotes(chosen.map((sale) => present.get(sale.order_id) ?? sale));
-    if (lacking.length === 0) {
-      notify(
-        [t("issued", { title: titleOf(invoice) }), others > 0 ? t("others_wait", { count: others }) : ""].join(" "),
-      );
-    } else {
-      notify(t("credit_notes_missing", { numbers: lacking.join(", ") }), "bad");
-    }
+    notify([t("issued", { title: titleOf(invoice) }), others > 0 ? t("others_wait", { count: others }) : ""].join(" "));
     go("invoices", invoice.number);
   }
 

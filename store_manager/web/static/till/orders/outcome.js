@@ -1,5 +1,6 @@
 // Says what a step has booked, and what money to hand to the customer.
 
+import { CreditNoteButton } from "../../shared/invoices.js";
 import { collected } from "../../shared/orders/details.js";
 import { methodKey, methodName, moneyOf } from "../../shared/orders/labels.js";
 import { printReceipt } from "../../shared/orders/printing.js";
@@ -89,8 +90,9 @@ export const drawOutcome = ({ kind, sentences: [first, ...others], receipts = []
       h(
         "div",
         { class: "next-steps" },
-        receipts.map(({ label, orderId, entry }) =>
+        receipts.map(({ label, orderId, entry }) => [
           h(Action, { class: "quiet", run: () => printReceipt(orderId, entry) }, label),
-        ),
+          entry && h(CreditNoteButton, { key: `${orderId} ${entry}`, orderId, entry }),
+        ]),
       ),
   );
