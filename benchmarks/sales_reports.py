@@ -70,13 +70,13 @@ def make_orders(number: int, customers: int, products: int, now: datetime) -> It
         head: Any = lines[0]
         head.user_id, head.status, head.currency, head.settled = (
             chance.choice(users),
-            OrderStatus.CONFIRMED,
+            OrderStatus.PAID,
             "CAD",
             True,
         )
         head.order_total = sum(row.total for row in lines)
         head.created_at = head.updated_at = at.replace(microsecond=at.microsecond // 1000 * 1000)
-        head.reached, head.version, head.change_id = {OrderStatus.CONFIRMED: head.created_at}, 2, order_id
+        head.reached, head.version, head.change_id = {OrderStatus.PAID: head.created_at}, 2, order_id
         yield Order(tuple(lines))
 
 

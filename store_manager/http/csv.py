@@ -83,7 +83,10 @@ def respond(representation: Representation, content: dict[str, Any]) -> Table:
     columns = sorted(names, key=lambda name: last.index(name) if name in last else -1)
     writer = csv.writer(text)
     writer.writerow(columns)
-    writer.writerows(map(row.get, columns) for row in _list_rows(representation.model, representation.rows, content))
+    totals = {name for name, field in representation.model.items() if isinstance(field, MoneyField)}
+    for number, row in enumerate(_list_rows(representation.model, representation.rows, content)):
+        # A report's own amounts stand only in its first row, so that the sum of their column is right.
+        writer.writerow(None if number and name in totals else row.get(name) for name in columns)
     response = Table((BYTE_ORDER_MARK + text.getvalue()).encode(), content_type=f"{MEDIA_TYPE}; charset=utf-8")
     response.next_cursor = content.get(NEXT)
     if response.next_cursor is not None:

@@ -52,11 +52,12 @@ def follow_a_week_into_the_reports(page, buyer):
     page.click("Revenue over time")
     page.click("\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK} Reports")
     page.fill("Comparison", "vs the year before")
-    page.see("Revenue $60.00 No earlier sales", "$60.00 60% margin", f"{buyer['name']} $10.00 1 sale", "at cost, now")
+    page.see("Revenue $50.00 No earlier sales", "$50.00 60% margin", "1 unpaid order $10.00", "at cost, now")
+    assert buyer["name"] not in page.text(), "an unpaid order makes no best customer"
     page.check("overview")
     page.click("Clear the filter “Comparison”")
     page.click("By clerk")
-    page.see("Ada 1 $50.00 $30.00 $50.00", "Revenue $60.00 \N{MINUS SIGN}33% vs $90.00", "Today is not over.")
+    page.see("Ada 1 $50.00 $30.00 $50.00", "Revenue $50.00 \N{MINUS SIGN}44% vs $90.00", "Today is not over.")
 
 
 def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, branch, monkeypatch):
@@ -79,11 +80,11 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     page.open("/office")
     page.click("Harbour")
     page.see("Revenue $50.00 +25% vs $40.00", "Number of sales 1 0% vs 1", "Margin $30.00 +25% vs $24.00")
-    page.see("Average sale $50.00 +25% vs $40.00", "1 unpaid order $10.00 before tax", "the reports already count it")
+    page.see("Average sale $50.00 +25% vs $40.00", "1 unpaid order $10.00 before tax", "an order counts as revenue")
     page.see_no("Loading")
     assert "Card $50.00" in section(page, "Payments")
-    assert f"{tea['name']} $60.00 6 sold" in section(page, "Best sellers")
-    assert "Ada $50.00 1 sale No clerk $10.00 1 sale" in section(page, "By clerk")
+    assert f"{tea['name']} $50.00 5 sold" in section(page, "Best sellers")
+    assert section(page, "By clerk").endswith("Ada $50.00 1 sale")
     page.click("1 offline sale to check")
     assert "The till “gone” is unknown" in page.row(f"{flagged['number']} · $50.00")
     page.click("1 open order 1 late")

@@ -144,6 +144,7 @@ ORDER = (
     ),
     Sum("taxes.amount = entries.taxes.amount", per="code", when=is_refunded_whole),
 )
+TAKINGS = (Sum("takings = methods[is_money=true].total"), Sum("refunds = methods[is_money=true].refunded"))
 RETURN = (Sum("refund = items.refund"),)
 UNITS_ON_HAND = (Sum("quantity = available + reserved"),)
 AGES = Sum(
@@ -184,6 +185,8 @@ SUMS = {
     "Invoice": (Sum("total = sales.total"),),
     # Tills and books
     "Shift": (
+        *TAKINGS,
+        Sum("revenue = sales - returns"),
         Sum("cash_taken = methods[method=CASH].total"),
         Sum("methods.total = sales + gift_cards_sold + taxes.total - returns + deposits + rounding + excess"),
         Sum(
@@ -192,9 +195,12 @@ SUMS = {
         ),
         Sum("difference = counted - expected"),
     ),
+    "Takings": TAKINGS,
+    "MonthClosingWithFigures": TAKINGS,
     "MethodTakings": (Sum("total = paid - refunded"),),
     "TaxSum": (Sum("total = collected - refunded"),),
     "TaxReport": (
+        Sum("revenue = sales - returns"),
         Sum(
             "sales - returns = untaxed + taxes.taxable + taxes.exempt",
             when=lambda report: len({tax["code"] for tax in report["taxes"]}) <= 1,  # two may apply to the same goods
@@ -240,7 +246,6 @@ SUMS = {
 """The rules of each schema of Swagger. A rule takes an object of a response, and yields what does not add up."""
 
 WITHOUT_TOTAL = {
-    "MonthClosingWithFigures.methods": "takings include taxes and deposits, which the revenue does not",
     "MonthClosingWithFigures.taxes": "no amount of a closing includes taxes",
     "PeriodBooks.taxes": "no amount of the books includes taxes",
     "Promotion.steps": "they are settings",

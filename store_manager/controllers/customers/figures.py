@@ -72,7 +72,7 @@ SPENDING = collection_of(
     "Spending",
     "customers",
     Representation(
-        "CustomerSpending", {"user_id": _USER_ID, "total": amount("What was spent without taxes, less returns")}
+        "CustomerSpending", {"user_id": _USER_ID, "total": amount("The revenue of the customer's paid orders")}
     ),
     "The named customers, without unknown and erased ones",
 )

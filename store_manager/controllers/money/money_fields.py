@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from store_manager.http.fields import (
+    FlagField,
     IdField,
     MoneyField,
     TextField,
@@ -22,8 +23,11 @@ METHOD_TAKINGS = Representation(
         ),
         "payments": WholeField(description="The number of payments", example=3, required=True),
         "paid": amount("What was paid, with cash rounding", example="359.88"),
-        "refunded": amount("What was paid back by this method"),
+        "refunded": amount("What was paid back by this method. For `STORE_ACCOUNT`, also payments of debts"),
         "total": amount("What is left; below zero if more was paid back than paid", example="329.89"),
+        "is_money": FlagField(
+            description="False for gift cards, store credit, points and accounts, which are no takings", required=True
+        ),
     },
 )
 TAX_SUM = Representation(
@@ -47,9 +51,19 @@ def summary_fields(under: str = "") -> Fields:
         "returns": "Refunds of sales, without taxes",
         "discounts": "What discounts took off the prices",
         "gift_cards_sold": "What was loaded onto gift cards",
+        "revenue": "`sales` less `returns`",
     }
     fields = {name: amount(description, attribute=under + name) for name, description in descriptions.items()}
     return {**fields, "taxes": list_of(TAX_SUM, "Each tax at each rate", attribute=f"{under}taxes")}
+
+
+def takings_fields(under: str = "") -> Fields:
+    """Return the fields for the money of a `Summary`, which is found at the attribute prefix `under`."""
+    return {
+        "methods": list_of(METHOD_TAKINGS, "Each payment method, in alphabetical order", attribute=f"{under}methods"),
+        "takings": amount("The money that came in, less `refunds`, with taxes", attribute=f"{under}takings"),
+        "refunds": amount("The money that went back to customers, with taxes", attribute=f"{under}refunds"),
+    }
 
 
 PROMOTION = Representation(

@@ -15,8 +15,8 @@ from store_manager.http.operations import READS_OTHER, Answer, StoreResource, an
 from store_manager.http.representations import Input, Representation
 from store_manager.http.shared_fields import amount, list_of
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.money import summaries
-from store_manager.services.reports import month_closings, revenue_steps
+from store_manager.services.money import key_figures, summaries
+from store_manager.services.reports import month_closings
 from store_manager.services.reports.month_closings import Closing
 from store_manager.services.upkeep import automatic_closings
 
@@ -60,11 +60,19 @@ CLOSING_WITH_FIGURES = Representation(
         ),
         "closing_stock": CostField(description="The chain's stock on hand and in transit at the end", **OPTIONAL),
         "revenue": amount(
-            "The sales of its months less refunds, without taxes",
-            attribute=lambda one: revenue_steps.revenue_of(one.money),
+            "The sales of its months less returns, without taxes",
+            attribute=lambda one: key_figures.revenue_of(one.money),
         ),
         "taxes": list_of(TAX_SUM, "Each tax at each rate", attribute=lambda one: summaries.by_tax(one.money)),
-        "methods": list_of(METHOD_TAKINGS, "Each payment method", attribute=lambda one: summaries.by_method(one.money)),
+        "methods": list_of(
+            METHOD_TAKINGS, "Each payment method", attribute=lambda one: key_figures.by_method(one.money)
+        ),
+        "takings": amount(
+            "The money that came in, less `refunds`", attribute=lambda one: key_figures.takings_of(one.money)
+        ),
+        "refunds": amount(
+            "The money that went back to customers", attribute=lambda one: key_figures.refunds_of(one.money)
+        ),
     },
 )
 CLOSINGS = Representation(

@@ -184,7 +184,6 @@ class Reading:
         self._sellers: dict[tuple[Dimension, Period], set[str] | None] = {}
         """The locations that sold in a quarter-hour; None if it has no valid sum."""
         self._not_kept: dict[Period, _Sales] = {}
-        self._last_minutes: list[_Sales] | None = None
 
     def find(self, subject: Subject, timezone: tzinfo) -> Totals:
         """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone."""
@@ -205,13 +204,19 @@ class Reading:
 
     def find_last_minutes(self, subject: Subject) -> Totals:
         """Return what was sold in the range after its closed periods."""
-        if self._last_minutes is None:
-            listed = self.list_orders(max(self.start, self.closed), self.end)
-            self._last_minutes = list(_sum_orders(dict(listed)).values())
         whole = Sum()
         for sales in self._last_minutes:
             whole.add(sales.sum_of(subject))
         return whole.totals
+
+    @cached_property
+    def last_orders(self) -> list[tuple[Order, datetime]]:
+        """The orders that were placed in the range after its closed periods, each with its time."""
+        return _read_orders(dict(self.list_orders(max(self.start, self.closed), self.end)))
+
+    @cached_property
+    def _last_minutes(self) -> list[_Sales]:
+        return list(_sum_orders(self.last_orders).values())
 
     def _cut(self, timezone: tzinfo) -> list[Period]:
         """Return the closed periods of the range, without the months before the first order and after the last."""
@@ -381,7 +386,7 @@ class Reading:
         return made
 
     def _sum(self, portion: _Portion) -> dict[Period, _Sales]:
-        found = {period: _Sales() for period in portion.quarter_hours} | _sum_orders(portion.placed_at)
+        found = {period: _Sales() for period in portion.quarter_hours} | _sum_orders(_read_orders(portion.placed_at))
         rows: list[NewSum] = []
         for period, sales in found.items():
             sales.is_final &= not self._has_just_changed(period)
@@ -448,8 +453,8 @@ def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Totals]) ->
         yield NewSum(key, sales_totals.encode(totals), set(sold) if is_short and code == ALL else None)
 
 
-def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
-    """Return the sales of each quarter-hour in which one of these orders was placed, in their order."""
+def _read_orders(placed_at: dict[UUID, datetime]) -> list[tuple[Order, datetime]]:
+    """Return these orders, oldest first, each with its time."""
     orders: list[Order] = []
     ids = list(chunks.split(placed_at, sum_rows.MAX_KEYS))
     for first in range(0, len(ids), PARALLEL_READS):
@@ -457,9 +462,13 @@ def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
         orders += [order for found in parallel.run(*reads) for order in found]
         long_reports.advance()
     orders.sort(key=lambda order: (placed_at[order.head.order_id], order.head.order_id))
+    return [(order, placed_at[order.head.order_id]) for order in orders]
+
+
+def _sum_orders(orders: list[tuple[Order, datetime]]) -> dict[Period, _Sales]:
+    """Return the sales of each quarter-hour in which one of these orders was placed, in their order."""
     found: dict[Period, _Sales] = defaultdict(_Sales)
-    for order in orders:
-        moment = placed_at[order.head.order_id]
+    for order, moment in orders:
         found[periods.containing(moment)[-1]].count(order, moment)
         long_reports.advance()
     return dict(found)
@@ -484,7 +493,7 @@ def find_wrong_of_day(locations: list[str], day: date) -> Iterator[tuple[Subject
     period, whole = Period(Length.DAY, _midnight(day)), _Sales()
     reading = Reading(period.start, period.end)
     for some, placed_at in reading.list_portions(period.split(), with_empty=True):
-        again = {one: _Sales() for one in some} | _sum_orders(placed_at)
+        again = {one: _Sales() for one in some} | _sum_orders(_read_orders(placed_at))
         yield from _compare(reading, locations, again)
         for sales in again.values():
             whole.add(sales)

@@ -95,9 +95,13 @@ class Sold:
         if later.saving is not None:
             self.saving = (self.saving or 0) + later.saving
 
-    def reversed(self) -> Sold:
-        """Return what takes these orders with their units and revenue off a sum."""
-        return Sold(-self.orders, -self.units, -self.revenue, self.label)
+    def take_off(self, part: Sold) -> None:
+        """Take off the orders, units, revenue and saving of some of these sales."""
+        self.orders -= part.orders
+        self.units -= part.units
+        self.revenue -= part.revenue
+        if self.saving and part.saving:
+            self.saving -= part.saving
 
     def copy(self) -> Sold:
         """Return a copy, several times faster than `dataclasses.replace`."""

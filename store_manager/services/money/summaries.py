@@ -4,26 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from decimal import Decimal
-from itertools import groupby
 
 from store_manager.models.journal import Figure, Figures
 from store_manager.money import ZERO
-from store_manager.services.money import methods
-
-
-@dataclass(frozen=True)
-class Takings:
-    """What was paid by one method, which is None where the payments named none."""
-
-    method: str | None
-    payments: int
-    paid: Decimal
-    refunded: Decimal
-
-    @property
-    def total(self) -> Decimal:
-        """What is left. It is negative if more was paid back than paid."""
-        return self.paid - self.refunded
+from store_manager.services.money import key_figures, methods
 
 
 @dataclass(frozen=True)
@@ -43,16 +27,6 @@ class TaxSum:
         return self.collected - self.refunded
 
 
-def by_method(figures: Figures) -> list[Takings]:
-    """Return the takings of each method. A method that was spelled in several ways is shown in capitals."""
-    kinds, found = (Figure.PAYMENTS, Figure.PAID, Figure.REFUNDED), []
-    for key, group in groupby(sorted(figures.names(*kinds), key=methods.key), key=methods.key):
-        spellings = list(group)
-        payments, paid, refunded = (sum((figures.of(kind, one) for one in spellings), ZERO) for kind in kinds)
-        found.append(Takings((spellings[0] if len(spellings) == 1 else key) or None, int(payments), paid, refunded))
-    return found
-
-
 def by_tax(figures: Figures) -> list[TaxSum]:
     """Return the sums of each tax and rate."""
     kinds, found = (Figure.TAXABLE, Figure.EXEMPT, Figure.TAX, Figure.TAX_REFUNDED), []
@@ -69,7 +43,7 @@ def excess_kept(figures: Figures) -> Decimal:
 
 def cash_taken(figures: Figures) -> Decimal:
     """Return the cash that customers paid, less the cash that they got back."""
-    return sum((one.total for one in by_method(figures) if methods.is_cash(one.method)), ZERO)
+    return sum((one.total for one in key_figures.by_method(figures) if methods.is_cash(one.method)), ZERO)
 
 
 def cash_moved(figures: Figures) -> Decimal:
@@ -94,5 +68,8 @@ class Summary:
         self.deposits = figures.of(Figure.DEPOSITS)
         self.rounding = figures.of(Figure.ROUNDING)
         self.excess = excess_kept(figures)
-        self.methods = by_method(figures)
+        self.revenue = key_figures.revenue_of(figures)
+        self.takings = key_figures.takings_of(figures)
+        self.refunds = key_figures.refunds_of(figures)
+        self.methods = key_figures.by_method(figures)
         self.taxes = by_tax(figures)

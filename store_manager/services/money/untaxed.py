@@ -12,7 +12,7 @@ from uuid import UUID
 from store_manager.dao import orders as order_rows
 from store_manager.models.journal import Figure, Figures
 from store_manager.money import ZERO
-from store_manager.services.money import bookings
+from store_manager.services.money import bookings, key_figures
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -36,11 +36,7 @@ def add_to(booked: Iterator[tuple[Position, Figures]]) -> Iterator[tuple[Positio
         }
         for position, figures in some.items():
             taxed = exact.get(position, max(_list_bases(figures), key=abs, default=ZERO))
-            yield position, figures.add(Figure.UNTAXED, _net_of(figures) - taxed)
-
-
-def _net_of(figures: Figures) -> Decimal:
-    return figures.of(Figure.SALES) - figures.of(Figure.RETURNS)
+            yield position, figures.add(Figure.UNTAXED, key_figures.revenue_of(figures) - taxed)
 
 
 def _list_bases(figures: Figures) -> list[Decimal]:
@@ -49,7 +45,7 @@ def _list_bases(figures: Figures) -> list[Decimal]:
 
 def _is_ambiguous(figures: Figures) -> bool:
     bases = _list_bases(figures)
-    return len(bases) > 1 and _net_of(figures) not in bases
+    return len(bases) > 1 and key_figures.revenue_of(figures) not in bases
 
 
 def _sum_taxed(booking: bookings.Booking) -> Decimal:

@@ -22,7 +22,7 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import ALL
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import bookings, journal, methods, summaries
+from store_manager.services.money import bookings, journal, key_figures, methods, summaries
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.reports import stock_journal
 from store_manager.services.reports.closed_money import MoneyBooks
@@ -219,9 +219,9 @@ def add_stock(lines: list[JournalLine], days: DayRange, late_after: datetime | N
 def debits_of(figures: Figures) -> dict[str, Decimal]:
     """Return what figures debit to each account. A credit is negative, and all of them add up to zero."""
     debits = defaultdict[str, Decimal](Decimal)
-    for takings in summaries.by_method(figures):
-        method = methods.key(takings.method)
-        debits[_OF_CARDS.get(method, f"payments:{method}") if method else "payments"] += takings.total
+    for paid in key_figures.by_method(figures):
+        method = methods.key(paid.method)
+        debits[_OF_CARDS.get(method, f"payments:{method}") if method else "payments"] += paid.total
     debits[CASH_ACCOUNT] += summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
     debits["cash_transfers"] -= summaries.cash_moved(figures)
     debits["returns"] += figures.of(Figure.RETURNS)

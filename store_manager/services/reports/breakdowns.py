@@ -7,10 +7,11 @@ from dataclasses import dataclass
 from datetime import UTC
 from typing import TYPE_CHECKING
 
-from store_manager.services.indexes.sales_sums import Reading, Subject
+from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.sales_totals import Dimension, Sold, Totals, to_money, to_time
 from store_manager.services.reports import sales
 from store_manager.services.reports.cost_of_sales import Costed, CostOfSales, Groups
+from store_manager.services.reports.paid_sales import PaidReading
 from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
@@ -33,13 +34,13 @@ class Share:
 
 
 @long_reports.resumable
-def sum_by_hour(days: DayRange, until: time | None = None, *, paid: bool | None = None) -> list[Share]:
+def sum_by_hour(days: DayRange, until: time | None = None, *, paid: bool = True) -> list[Share]:
     """Return what was sold in each hour that has sales, before the time `until` on each day.
 
     The hours are those of the local clock. An hour that a change of the clock repeats has both its parts.
     """
     costs = CostOfSales()
-    totals, costed = _sum_by_time(days, costs, paid=paid)
+    totals, costed = _sum_paid(days, Dimension.TIME, costs) if paid else _sum_unpaid(days, costs)
     hours = defaultdict[int, tuple[Sold, Costed]](lambda: (Sold(0, 0, 0), Costed()))
     for number, sold in totals.items():
         clock = to_time(number).replace(tzinfo=UTC).astimezone(days.timezone).time()
@@ -54,29 +55,21 @@ def sum_by_hour(days: DayRange, until: time | None = None, *, paid: bool | None 
 def sum_by_clerk(days: DayRange) -> list[Share]:
     """Return what each clerk sold, the highest revenue first. The sales without a clerk have no name."""
     costs = CostOfSales()
-    totals, costed = _sum(days, Dimension.CLERK, costs)
+    totals, costed = _sum_paid(days, Dimension.CLERK, costs)
     shares = [_share_of(sold.label, sold, costed[key], costs) for key, sold in totals.items()]
     return sorted(shares, key=lambda share: (-share.revenue, share.name or ""))
 
 
-def _sum_by_time(days: DayRange, costs: CostOfSales, *, paid: bool | None) -> tuple[Totals, Groups]:
-    """Sum all orders, or those that are fully `paid` now, or are not."""
-    if paid is None:
-        return _sum(days, Dimension.TIME, costs)
-    unpaid = sales.sum_unpaid(days)
-    costed_unpaid = costs.sum_lines(unpaid[Dimension.LINES], Dimension.TIME)
-    if not paid:
-        return unpaid[Dimension.TIME], costed_unpaid
-    totals, costed = _sum(days, Dimension.TIME, costs)
-    for number, part in costed_unpaid.items():
-        costed[number].add(part, sign=-1)
-    return sales.take_off(totals, unpaid[Dimension.TIME]), costed
+def _sum_unpaid(days: DayRange, costs: CostOfSales) -> tuple[Totals, Groups]:
+    reading = PaidReading(*days.bounds)
+    lines = reading.find_unpaid(Subject(days.location, Dimension.LINES))
+    return reading.find_unpaid(Subject(days.location, Dimension.TIME)), costs.sum_lines(lines, Dimension.TIME)
 
 
-def _sum(days: DayRange, by: Dimension, costs: CostOfSales) -> tuple[Totals, Groups]:
-    reading = Reading(*days.bounds)  # so that both have the same orders of the last minutes
+def _sum_paid(days: DayRange, by: Dimension, costs: CostOfSales) -> tuple[Totals, Groups]:
+    reading = PaidReading(*days.bounds)  # so that both have the same orders of the last minutes
     with long_reports.step(0, 0.3):
-        totals = sales.drop_empty(reading.find(Subject(days.location, by), days.timezone))
+        totals = sales.drop_empty(reading.find_paid(Subject(days.location, by), days.timezone))
     with long_reports.step(0.3, 1):
         return totals, costs.sum_days(days, by, reading)
 

@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING, Any
 from store_manager import clocks
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO
-from store_manager.services.indexes import sales_sums, sales_totals
+from store_manager.services.indexes import sales_totals
 from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.sales_totals import Dimension, to_money
 from store_manager.services.money import journal, summaries
 from store_manager.services.reports import cost_of_sales
+from store_manager.services.reports.paid_sales import PaidReading
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import locations, shop
 
@@ -57,7 +58,7 @@ def _compare(
     names: tuple[tuple[str, str | None], ...], days: DayRange, store_timezone: tzinfo
 ) -> list[LocationFigures]:
     # The locations of one time zone share the orders of the last minutes, and the journal's sums.
-    reading_of, find_booked = cache(sales_sums.Reading), cache(journal.total)
+    reading_of, find_booked = cache(PaidReading), cache(journal.total)
     costs = cost_of_sales.CostOfSales()
     found = []
     for number, (code, name) in enumerate(names):
@@ -65,7 +66,7 @@ def _compare(
         own_days = replace(days, timezone=timezone, location=code)
         reading = reading_of(*own_days.bounds)
         with long_reports.step(number / len(names), (number + 1) / len(names)):
-            sold = sales_totals.total(reading.find(Subject(code, Dimension.TIME), timezone).values())
+            sold = sales_totals.total(reading.find_paid(Subject(code, Dimension.TIME), timezone).values())
             costed = cost_of_sales.total(costs.sum_days(own_days, Dimension.CLERK, reading).values())
         booked = summaries.Summary(find_booked(*own_days.bounds).at(code))
         found.append(
@@ -76,7 +77,7 @@ def _compare(
                 quantity=sold.units,
                 revenue=to_money(sold.revenue),
                 margin=costs.find_margin(costed),
-                takings=sum((method.total for method in booked.methods), ZERO),
+                takings=booked.takings,
                 taxes=sum((tax.total for tax in booked.taxes), ZERO),
             )
         )

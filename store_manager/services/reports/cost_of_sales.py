@@ -26,6 +26,7 @@ from store_manager.services.indexes.sales_sums import Reading, Span, Subject
 from store_manager.services.indexes.sales_totals import MONEY_PLACES, Dimension, to_money, to_time
 from store_manager.services.reports import costed_spans
 from store_manager.services.reports.costed_spans import CostedSpan
+from store_manager.services.reports.paid_sales import PaidReading
 from store_manager.services.requests import long_reports
 from store_manager.services.valuation import packing, valuations
 from store_manager.services.valuation.bases import Basis
@@ -53,6 +54,7 @@ class Costed:
     cost: int = 0
     written_off: int = 0
     """The cost of returned units that did not go back into the stock."""
+    lines: int = 0
     costed_lines: int = 0
     label: Any = None
     """The latest SKU, name and any unit of a product."""
@@ -63,6 +65,7 @@ class Costed:
         self.costed_revenue += sign * other.costed_revenue
         self.cost += sign * other.cost
         self.written_off += sign * other.written_off
+        self.lines += sign * other.lines
         self.costed_lines += sign * other.costed_lines
 
 
@@ -80,14 +83,18 @@ class CostOfSales:
         self._day_of = cache(lambda quarter_hour: basis.day_of(to_time(quarter_hour)))
         self._fine_per_amount: int = FINE * 10 ** decimal_places(basis.currency) // 10**MONEY_PLACES
 
-    def sum_days(self, days: DayRange, by: Dimension, reading: Reading | None = None) -> Groups:
-        """Return the sales of some days, of which the caller may have a `reading`. Raises `ReportNotReady`."""
+    def sum_days(self, days: DayRange, by: Dimension, reading: PaidReading | None = None) -> Groups:
+        """Return the paid sales of some days, of which the caller may have a `reading`. Raises `ReportNotReady`."""
         groups: Groups = defaultdict(Costed)
-        reading = reading or Reading(*days.bounds)
+        reading = reading or PaidReading(*days.bounds)
         subject = Subject(days.location, Dimension.LINES)
         for span in reading.list_spans(days.timezone):
             _add_groups(groups, self._sum_span(reading, subject, span, by))
         self._add_lines(groups, reading.find_last_minutes(subject), by)
+        for key, unpaid in self.sum_lines(reading.find_unpaid(subject), by).items():
+            groups[key].add(unpaid, sign=-1)
+            if groups[key].lines <= 0:
+                del groups[key]
         return groups
 
     def sum_lines(self, lines: Totals, by: Dimension) -> Groups:
@@ -112,6 +119,7 @@ class CostOfSales:
                 if not (is_known or units or revenue):  # all came back, and what was written off is unknown
                     continue
                 group = groups[product if is_by_product else quarter_hour if is_by_time else clerk]
+                group.lines += 1
                 group.revenue += int(revenue)
                 if cost is not None:
                     group.cost += units * cost

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.money import ZERO
-from store_manager.services.money import summaries
+from store_manager.services.money import key_figures, summaries
 from store_manager.services.reports import accounting, revenue_steps, roll_forward, sales
 from store_manager.services.reports.closed_money import MoneyBooks
 from store_manager.services.requests import long_reports
@@ -52,7 +52,7 @@ def read(days: DayRange) -> PeriodBooks:
         steps = revenue_steps.sum_orders(books)
     with long_reports.step(0.5, 1):
         stock, _ = roll_forward.sum_stocks(days, None, None)
-    revenue, goods = revenue_steps.revenue_of(figures), stock.amounts
+    revenue, goods = key_figures.revenue_of(figures), stock.amounts
     amounts = {
         "revenue": revenue,
         "cost_of_sales": ZERO - goods["cost_of_sales"],

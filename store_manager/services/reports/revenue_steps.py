@@ -1,7 +1,7 @@
 """The steps from the sales report's revenue to the journal's. Each is a sum of its own, and none is a remainder.
 
-The sales report counts an order where and when it was placed, less all its returns. The journal counts it where and
-when it was fully paid, and each refund apart. The sales report never closes, so the steps of a closed month follow it.
+The sales report counts a paid order where and when it was placed, less all its returns. The journal counts it where
+and when it was paid, and each refund apart. The sales report never closes, so the steps of a closed month follow it.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.handovers import NOTHING, HandoverKind, sum_by_line
-from store_manager.models.journal import Figure
 from store_manager.models.locations import ALL
-from store_manager.models.orders import FINAL_STATUSES, SALE_STATUSES, OrderStatus
+from store_manager.models.orders import FINAL_STATUSES, OrderStatus
 from store_manager.money import ZERO, round_amount
-from store_manager.services.money import bookings, journal
+from store_manager.services.money import bookings, journal, key_figures
+from store_manager.services.money.key_figures import revenue_of
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports, paging
@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
-    from store_manager.models.journal import Figures
     from store_manager.models.orders import Order
     from store_manager.models.stocks import Stock, StockPlace
     from store_manager.services.reports.closed_money import MoneyBooks
@@ -66,11 +65,6 @@ class _Period(NamedTuple):
 
     def has(self, location: str | None, at: datetime) -> bool:
         return self.has_location(location) and self.has_time(at)
-
-
-def revenue_of(figures: Figures) -> Decimal:
-    """Return the sales less the refunds, without taxes."""
-    return figures.of(Figure.SALES) - figures.of(Figure.RETURNS)
 
 
 def sum_orders(books: MoneyBooks) -> dict[str, Decimal]:
@@ -142,7 +136,7 @@ def _list_amounts(order: Order, period: _Period) -> Iterator[tuple[str, Decimal]
     booked = bookings.of_order(order)
     sales = [booking for booking in booked if booking.kind == bookings.SALE]
     is_in_sales_report = period.has(order.location, head.created_at)
-    if is_in_sales_report and head.status in SALE_STATUSES and not sales:
+    if is_in_sales_report and key_figures.is_revenue(order) and not sales:
         revenue = head.order_total - sum(order.taxes.values()) - order.cards_sold
         step = "imported_sales" if order.terms.imported_number else "not_yet_paid"
         yield step, -revenue

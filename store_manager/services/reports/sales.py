@@ -3,24 +3,22 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
 from heapq import nsmallest
 from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import listings as listing_rows
-from store_manager.dao import sales_sums as sum_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
-from store_manager.models.orders import OrderStatus
-from store_manager.services.indexes import sales_sums, sales_totals
+from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, Sold, to_money, to_time
-from store_manager.services.requests import long_reports, paging
+from store_manager.services.reports.paid_sales import PaidReading
+from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
-    from datetime import date, tzinfo
+    from datetime import date, datetime, tzinfo
     from decimal import Decimal
 
     from store_manager.services.indexes.sales_totals import Totals
@@ -87,14 +85,14 @@ class Spender:
     total: Decimal
 
 
-def sum_by_day(days: DayRange, *, paid: bool | None = None) -> list[DaySales]:
+def sum_by_day(days: DayRange, *, paid: bool = True) -> list[DaySales]:
     """Return what was sold on each day that has sales, the first day first.
 
-    Each report counts confirmed, paid and fulfilled orders, on the day on which they were placed.
+    Each report counts the paid orders, on the day on which they were placed. Without `paid`, this counts the others.
     """
     found: dict[date, Sold] = {}
     end_of_day, of_day = EPOCH, Sold(0, 0, 0)
-    for number, sold in sorted(sum_by_time(days, paid=paid).items()):
+    for number, sold in sorted(sum_sales(Dimension.TIME, days, paid=paid).items()):
         start = to_time(number)
         if start >= end_of_day:
             day = clocks.day_of(start, days.timezone)
@@ -128,50 +126,20 @@ def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
     return [Spender(UUID(key), names.get(key), sold.orders, to_money(sold.revenue)) for key, sold in top]
 
 
-def sum_by_time(days: DayRange, *, paid: bool | None = None) -> Totals:
-    """Return what was sold in each quarter-hour: by all orders, or by those that are fully `paid` now, or are not."""
-    if paid is None:
-        return sum_sales(Dimension.TIME, days)
-    unpaid = sum_unpaid(days)[Dimension.TIME]
-    return take_off(sum_sales(Dimension.TIME, days), unpaid) if paid else unpaid
-
-
-def take_off(whole: Totals, part: Totals) -> Totals:
-    """Return what was sold besides a part."""
-    totals = {key: sold.copy() for key, sold in whole.items()}
-    sales_totals.add(totals, {key: sold.reversed() for key, sold in part.items() if key in totals})
-    return drop_empty(totals)
-
-
-def sum_unpaid(days: DayRange) -> dict[Dimension, Totals]:
-    """Return the sales by `TIME` and the `LINES` of the orders that are not fully paid. No stored sum knows these."""
-    after, last = map(listing_rows.time_of, days.bounds)
-    totals: dict[Dimension, Totals] = {Dimension.TIME: {}, Dimension.LINES: {}}
-    before: str | None = last
-    while before:
-        entries, before = listing_rows.walk(
-            listing_rows.OPEN_ORDERS, OrderStatus.CONFIRMED, after=after, before=before, limit=paging.MAX_PORTION
-        )
-        placed_at = {key: datetime.fromisoformat(position[: sum_rows.TIME_LENGTH]) for position, key in entries}
-        for order in sum_rows.find_orders(placed_at):
-            if order.head.status == OrderStatus.CONFIRMED and days.location in (ALL, order.location):
-                of_order = sales_totals.total_order(order, placed_at[order.head.order_id])
-                for dimension, so_far in totals.items():
-                    sales_totals.add(so_far, of_order[dimension])
-    return totals
-
-
 def drop_empty(totals: Totals) -> Totals:
     """Return the entries that have orders, units or revenue."""
     return {key: sold for key, sold in totals.items() if sold.orders or sold.units or sold.revenue}
 
 
-def sum_sales(dimension: Dimension, days: DayRange) -> Totals:
-    """Return what was sold on these days, without the entries that have nothing but a write-off."""
-    return drop_empty(sum_with_write_offs(dimension, days))
+@long_reports.resumable
+def sum_sales(dimension: Dimension, days: DayRange, *, paid: bool = True) -> Totals:
+    """Return what the paid orders of these days sold, or else the unpaid ones. Raises `ReportNotReady`."""
+    reading = PaidReading(*days.bounds)
+    subject = Subject(days.location, dimension)
+    return drop_empty(reading.find_paid(subject, days.timezone) if paid else reading.find_unpaid(subject))
 
 
 @long_reports.resumable
-def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Totals:
-    """Return what was sold on these days, or sold and then written off. Raises `ReportNotReady`."""
-    return sales_sums.find(dimension, *days.bounds, days.location, days.timezone)
+def sum_demand(days: DayRange) -> Totals:
+    """Return by product what was ordered on these days, paid or not. Raises `ReportNotReady`."""
+    return sales_sums.find(Dimension.PRODUCT, *days.bounds, days.location, days.timezone)

@@ -1,4 +1,4 @@
-"""What each order sold of each product, month by month. The lines add up to the reports."""
+"""What each paid order sold of each product, month by month. The lines add up to the reports."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from store_manager.dao import chunks
 from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.locations import MAIN
-from store_manager.models.orders import SALE_STATUSES
 from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money
+from store_manager.services.money import key_figures
 from store_manager.services.reports.cost_of_sales import CostOfSales
-from store_manager.services.reports.sales import DayRange, sum_with_write_offs
+from store_manager.services.reports.sales import DayRange, sum_sales
 from store_manager.services.shop import locations
 from store_manager.services.system import restores
 
@@ -83,7 +83,7 @@ class Month:
         now, (start, end) = clocks.now(), self.days.bounds
         changed_at = max(map(_find_last_change, periods.cut(start, end)))
         self.is_final = now > max(end + CLOSED_AFTER + MAX_CLOCK_SKEW, changed_at)
-        sold = sales_totals.total(sum_with_write_offs(Dimension.TIME, self.days).values())
+        sold = sales_totals.total(sum_sales(Dimension.TIME, self.days).values())
         zones = sorted((code, str(zone)) for code, zone in self.timezones.items() if zone != self.timezones[MAIN])
         costed = sorted(self.costs.sum_days(self.days, Dimension.PRODUCT).items())
         digest = sha256(repr(costed).encode()).hexdigest()
@@ -99,7 +99,7 @@ class Month:
                 found = {order.head.order_id: order for order in sum_rows.find_orders(ids)}
                 for order in filter(None, map(found.get, ids)):
                     self.is_final &= bool(order.head.settled)
-                    if order.head.status in SALE_STATUSES:
+                    if key_figures.is_revenue(order):
                         yield from self._list_lines(order, placed_at[order.head.order_id])
 
     def _list_lines(self, order: Order, placed_at: datetime) -> Iterator[SalesLine]:

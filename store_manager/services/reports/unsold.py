@@ -13,7 +13,6 @@ from store_manager.models.claims import ResourceState
 from store_manager.models.consignments import StepAction
 from store_manager.models.locations import ALL
 from store_manager.models.stocks import MovementReason, stock_id_of
-from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.reports import sales, stock_scans
 from store_manager.services.reports.stock_accounts import Valued
 from store_manager.services.reports.stock_scans import Scope
@@ -54,7 +53,7 @@ _sold = PageShare[frozenset[object]]()
 
 
 def _list_sold(days: DayRange) -> frozenset[object]:
-    totals = sales.sum_sales(Dimension.PRODUCT, days)
+    totals = sales.sum_demand(days)
     return frozenset(key for key, sold in totals.items() if sold.orders or sold.units > 0)
 
 

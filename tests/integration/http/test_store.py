@@ -457,7 +457,8 @@ def test_a_cursor_that_was_never_given_is_400_and_named(client: Any, path: str, 
 
 def test_the_reports_count_what_was_sold(client: Any) -> None:
     product_id, user_id = new_product(client, 10**6, price="0.01"), new_user(client)
-    made(buy(client, user_id, (product_id, 10**5)))
+    paid = made(buy(client, user_id, (product_id, 10**5)))["order_id"]
+    client.post(f"/orders/{paid}/payment")
     cancelled = made(buy(client, user_id, (product_id, 10**5)))["order_id"]
     client.delete(f"/orders/{cancelled}")
 

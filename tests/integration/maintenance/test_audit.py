@@ -1089,11 +1089,11 @@ def test_a_sum_of_sales_that_its_orders_do_not_give_is_made_again(plants: Plants
     with travel.to(datetime(2020, 2, 3, 12)):  # noqa: DTZ001 - naive UTC
         order_id, product_id = place_one()
     days = DayRange(date(2020, 1, 1), date(2020, 12, 31), UTC)
-    assert [one.quantity for one in sales.find_best_sellers(days, limit=9)] == [2]
+    assert sales.sum_demand(days)[product_id.hex].units == 2
     assert find(Code.SALES_SUM_WRONG) == []
     plants.run("UPDATE @orders SET quantity = 3, total = 89.97 WHERE order_id = %s AND line = 0", order_id)
     is_mended("2020-02-03", code=Code.SALES_SUM_WRONG)
-    assert [(one.product_id, one.quantity) for one in sales.find_best_sellers(days, limit=9)] == [(product_id, 3)]
+    assert sales.sum_demand(days)[product_id.hex].units == 3
 
 
 def test_the_command_says_what_is_wrong_and_exits_1_until_it_is_mended(plants: Plants) -> None:

@@ -168,8 +168,10 @@ def test_reports_follow_a_changed_order(travel) -> None:
     with travel.to(long_ago):
         order_id = place((product, 3))
     day = DayRange(long_ago.date(), long_ago.date(), UTC)
-    assert [(one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(3, Decimal("30.00"))]
+    assert sales.sum_by_day(day) == []
+    assert [(one.quantity, one.revenue) for one in sales.sum_by_day(day, paid=False)] == [(3, Decimal("30.00"))]
     order_items.change(order_id, [Item(product.product_id, 2)])
+    lifecycle.pay(order_id, Tender("CARD"))
     assert [(one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(2, Decimal("20.00"))]
 
 

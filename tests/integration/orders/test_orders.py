@@ -479,7 +479,8 @@ def test_a_status_is_changed_once_however_often_the_change_is_sent() -> None:
 
 def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled(today) -> None:
     product, user = shops.new_product(50), shops.new_user(name="Big spender")
-    place(user.user_id, (product.product_id, 20))
+    paid = lifecycle.pay(place(user.user_id, (product.product_id, 20)).head.order_id, Tender("CARD"))
+    lifecycle.fulfil(paid.head.order_id)
     lifecycle.cancel(place(user.user_id, (product.product_id, 5)).head.order_id)
     days = DayRange(today, today, UTC)
     best = sales.find_best_sellers(days, limit=100)

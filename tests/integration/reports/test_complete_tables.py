@@ -64,7 +64,7 @@ def test_a_stock_value_that_runs_out_of_time_says_so_and_links_to_the_rest(shop,
 
 def test_a_ranking_as_a_table_has_all_entries_unless_a_limit_is_given(shop):
     sold = {shop.product(3) for _ in range(21)}
-    shop.order(*sold)
+    shop.order(*sold, steps=["payment"])
     url = "/orders/reports/best-sellers"
     assert sold <= {row["product_id"] for row in rows_of(shop.client.get(url, headers=CSV))}
     assert len(rows_of(shop.client.get(f"{url}?limit=2", headers=CSV))) == 2

@@ -180,7 +180,7 @@ def test_the_table_has_a_row_for_each_amount(api):
 
 def test_the_page_says_if_the_two_revenues_disagree(api, monkeypatch):
     summed = sales.sum_sales(Dimension.TIME, sales.DayRange(*[datetime.fromisoformat("2019-12-10").date()] * 2, UTC))
-    monkeypatch.setattr(sales, "sum_sales", lambda *_: summed)
+    monkeypatch.setattr(sales, "sum_sales", lambda *_, **__: summed)
     assert api.get(f"/journal/period?{OLD}&location=all")["revenues_agree"] is False
 
 

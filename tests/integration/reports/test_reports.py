@@ -55,9 +55,17 @@ def year() -> int:
     return next(_years)
 
 
+def place(user_id: UUID | None, *items: tuple[UUID, int]) -> Order:
+    return placing.place(Basket([Item(*item) for item in items], shops.CURRENCY, user_id=user_id))
+
+
+def pay(order: Order) -> Order:
+    return lifecycle.pay(order.head.order_id, Tender("CARD"))
+
+
 def sell(moment: datetime, user_id: UUID | None, *items: tuple[UUID, int]) -> Order:
     with at(moment):
-        return placing.place(Basket([Item(*item) for item in items], shops.CURRENCY, user_id=user_id))
+        return pay(place(user_id, *items))
 
 
 def whole(year: int, timezone: Any = UTC) -> DayRange:
@@ -104,7 +112,7 @@ def test_a_day_is_one_of_the_store(year: int) -> None:
 def test_an_order_of_a_moment_ago_is_in_the_next_report(today) -> None:
     product, user = shops.new_product(9), shops.new_user()
     for number in (1, 2):
-        order = placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id))
+        order = pay(place(user.user_id, (product.product_id, 1)))
         sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, today, UTC))
         assert sold[product.product_id.hex].units == number
     lifecycle.cancel(order.head.order_id)
@@ -120,7 +128,7 @@ def test_what_was_summed_once_is_not_read_again(year: int) -> None:
     units_of(days)
     with counted() as stats:
         assert units_of(days) == {product.product_id: 3}
-    assert stats.statements <= 8
+    assert stats.statements <= 9
 
 
 def test_an_order_that_is_cancelled_long_after_leaves_the_next_report(year: int) -> None:
@@ -159,7 +167,7 @@ def test_an_order_that_is_confirmed_long_after_is_in_the_next_report(
             sell(datetime(year, 3, 3, 12), user.user_id, (product.product_id, 1))
     assert units_of(whole(year)) == {}
     assert placing._reserve_and_confirm(lifecycle.get(UUID(lost.value.details["location"][-36:]), serial=True))
-    assert units_of(whole(year)) == {product.product_id: 1}
+    assert sales.sum_demand(whole(year))[product.product_id.hex].units == 1
 
 
 def test_sums_that_were_read_from_any_one_replica_are_not_kept(year: int) -> None:
@@ -187,7 +195,7 @@ def test_whatever_happens_in_whichever_order_reports_are_right(year: int) -> Non
                 lifecycle.cancel(order_id)
                 sold[product] -= quantity
             else:
-                order = placing.place(Basket([Item(product, quantity)], shops.CURRENCY, user_id=user.user_id))
+                order = pay(place(user.user_id, (product, quantity)))
                 placed.append((order.head.order_id, product, quantity))
                 sold[product] += quantity
             assert units_of(whole(year)) == +sold
@@ -202,7 +210,7 @@ def test_the_background_makes_what_reports_will_need(year: int) -> None:
         assert sales_sums.make_missing(since=datetime(year, 1, 1)) == now - timedelta(minutes=15)
         with counted() as stats:
             assert units_of(replace(whole(year), location=MAIN)) == {product.product_id: 3}
-        assert stats.statements <= 6
+        assert stats.statements <= 7
         with counted() as stats:
             assert sales_sums.make_missing(since=now) == now
         assert stats.statements == 0
@@ -274,8 +282,8 @@ def test_an_empty_range_is_refused() -> None:
 def test_takings_count_on_the_day_on_which_money_changed_hands(year: int) -> None:
     product = shops.new_product(99, price=Decimal(10))
     first, second = datetime(year, 5, 1, 12), datetime(year, 5, 2, 12)
-    kept, cancelled, unpaid = (sell(first, None, (product.product_id, 2)).head.order_id for _ in range(3))
     with at(first):
+        kept, cancelled, unpaid = (place(None, (product.product_id, 2)).head.order_id for _ in range(3))
         lifecycle.pay(cancelled, Tender("CARD"))
     with at(second):
         lifecycle.pay(kept, Tender("CASH"))

@@ -146,7 +146,9 @@ def test_only_the_months_that_changed_are_read_and_written_again(store, monkeypa
     store.on(sale, "returns", items=[tea])
     assert store.export() == {"2016-01": "written"}
     assert [day.month for day in read if day.year == 2016] == [1]
-    store.on(order, "items", "PUT", items=[coffee])  # the totals stay
+    store.on(order, "items", "PUT", items=[coffee])
+    assert store.export() == {}, "an unpaid order is no revenue"
+    store.on(order, "payment", method="CARD")
     assert store.export() == {"2016-04": "written"}
     store.on(order, "cancellations")
     assert store.export() == {"2016-04": "removed"}
@@ -214,7 +216,7 @@ def test_a_restore_takes_the_lost_sales_out_of_the_files(store, monkeypatch):
     lost_days = {date(2019, 2, 9), date(2019, 1, 9)}
     with monkeypatch.context() as snapshot:  # of the nodes: the store does not know of it
         snapshot.setattr(sum_rows, "find_days", lambda *days: find_days(*days) - lost_days)
-        snapshot.setattr(sales_lines, "sum_with_write_offs", lambda *_: {})
+        snapshot.setattr(sales_lines, "sum_sales", lambda *_: {})
         assert store.export() == {"2019-01": "written", "2019-02": "removed"}
     store.export()
 

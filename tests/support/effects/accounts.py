@@ -61,7 +61,7 @@ def standings(shop):
 @case("report_spending")
 def spending(shop):
     ada = shop.user()
-    shop.order(shop.product(9), user_id=ada)
+    shop.order(shop.product(9), steps=("payment",), user_id=ada)
     return Call(f"/users/reports/spending?ids={shop.user('grace')}", vary={"?ids": ada})
 
 

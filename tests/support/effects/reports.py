@@ -12,7 +12,7 @@ def day(offset):
 
 def report(shop, name, more):
     for buyer in ("ada", "grace"):
-        shop.order(shop.product(9), user_id=shop.user(buyer))
+        shop.order(shop.product(9), steps=("payment",), user_id=shop.user(buyer))
     url = f"/orders/reports/{name}?from={day(-3)}&to={day(3)}"
     return Call(url, vary={"?from": day(3), "?to": day(-3)} | more, ignore=("from", "to"))
 
@@ -29,12 +29,12 @@ def highest_spenders(shop):
 
 @case("report_sales_by_day")
 def sales_by_day(shop):
-    return report(shop, "sales-by-day", {"?paid": "true"})
+    return report(shop, "sales-by-day", {"?paid": "false"})
 
 
 @case("report_sales_by_hour")
 def sales_by_hour(shop):
-    return report(shop, "sales-by-hour", {"?until": "00:00", "?paid": "true"})
+    return report(shop, "sales-by-hour", {"?until": "00:00", "?paid": "false"})
 
 
 @case("report_sales_by_clerk")

@@ -4,7 +4,9 @@ import re
 from collections import defaultdict
 from dataclasses import dataclass
 from decimal import Decimal
+from unittest.mock import patch
 
+from store_manager.services.money import key_figures
 from tests.support.formats.releases import HISTORIES, is_at_least
 
 MISSING = "<missing>"
@@ -85,6 +87,11 @@ CHANGES = (
         r"/stocks/\S+ (\.movements\.\d+\.(opening|correction)_value|\.booked_late)",
         "The fields `opening_value`, `correction_value` and `booked_late` are always null.",
     ),
+    Change(
+        UNRELEASED,
+        r"/orders/reports/locations\S+ \.locations\.\d\.takings",
+        "are only the money that came in or went out.",
+    ),
 )
 
 
@@ -95,7 +102,8 @@ def list_differences(client, store, shown):
     skus = {key: sku for sku, key in store.ids.items()}
     differences = []
     for path, before in shown.items():
-        response = client.get(path)
+        with patch.object(key_figures, "is_unpaid", return_value=False):  # the releases counted those orders
+            response = client.get(path)
         now = response.json if response.is_json else response.data.decode()
         place = re.sub(r"(?<=^/stocks/)[\w-]+", lambda found: skus.get(found[0], found[0]), path)
         if path.startswith("/orders/reports/margins"):  # another cost can change their order

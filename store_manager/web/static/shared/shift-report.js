@@ -12,7 +12,7 @@ import { ClosingCorrection } from "./closing-correction.js";
 import { paper } from "./equipment/choices.js";
 import { printDocument } from "./equipment/printer.js";
 import { taxName } from "./orders/details.js";
-import { figures, isRealMethod, methodName } from "./orders/labels.js";
+import { figures, isMoney, methodName } from "./orders/labels.js";
 
 /** @import { Schema } from "../ui/api.js" */
 /** @typedef {Schema<"Shift">} Shift */
@@ -44,9 +44,34 @@ export const drawerRows = (shift) => [
   rowUnlessZero("differences_reversed", shift.differences_reversed),
 ];
 
-/** What each method has taken. @param {Shift} shift @returns {[string, string][]} */
-export const takingsRows = ({ methods }) =>
-  methods.filter(isRealMethod).map((one) => [`${methodName(one.method)} (${number(one.payments)})`, money(one.total)]);
+/** What each method has taken, and their sum. @param {Shift} shift @returns {[string, string, boolean?][]} */
+const takingsRows = ({ methods, takings }) => [
+  ...methods.filter(isMoney).map((one) => /** @type {[string, string]} */ ([nameWithCount(one), money(one.total)])),
+  [t("takings"), money(takings), true],
+];
+
+/** @param {Schema<"MethodTakings">} one */
+const nameWithCount = ({ method, payments }) => methodName(method) + (payments > 0 ? ` (${number(payments)})` : "");
+
+/** @param {Schema<"MethodTakings">} one @returns {[string, string][]} */
+function balanceRows({ method, paid, refunded }) {
+  const kind = method === "STORE_ACCOUNT" ? "account" : "balance";
+  return Object.entries({ paid, refunded })
+    .filter(([, amount]) => Number(amount) !== 0)
+    .map(([side, amount]) => [t(`${kind}_${side}`, { method: methodName(method) }), money(amount)]);
+}
+
+/** What gift cards, store credit, points and accounts have paid or got. @param {Pick<Shift, "methods">} report */
+export function drawBalances({ methods }) {
+  const rows = methods.filter((one) => !one.is_money).flatMap(balanceRows);
+  return rows.length > 0 && [h("h3", null, t("without_money")), figures(rows)];
+}
+
+/** @param {Shift} shift */
+export const drawTakings = (shift) => [
+  shift.methods.some(isMoney) && [h("h3", null, t("methods")), figures(takingsRows(shift))],
+  drawBalances(shift),
+];
 
 /** @param {{ shift: Shift }} props */
 export function CashMovements({ shift: { till, shift, expected } }) {
@@ -122,6 +147,7 @@ export function ShiftReport({ shift, reload }) {
       figures([
         [t("net_sales"), money(shift.sales)],
         rowUnlessZero("returns", `-${shift.returns}`),
+        [t("revenue"), money(shift.revenue), true],
         ...shift.taxes.map((tax) => /** @type {[string, string]} */ ([taxName(tax), money(tax.total)])),
         rowUnlessZero("gift_cards_sold", shift.gift_cards_sold),
         rowUnlessZero("deposits", shift.deposits),
@@ -129,7 +155,7 @@ export function ShiftReport({ shift, reload }) {
         rowUnlessZero("excess", shift.excess ?? "0"),
         rowUnlessZero("discounts", shift.discounts),
       ]),
-      shift.methods.some(isRealMethod) && [h("h3", null, t("methods")), figures(takingsRows(shift))],
+      drawTakings(shift),
     ),
   ];
 }

@@ -55,7 +55,7 @@ function Home() {
     isNew && steps,
     h(Tasks, { location, today, round, warnings }),
     choiceBar(choices.periodChip, describeDays(scope, knowsHours())),
-    h(SalesCards, { ...scope, setsUnpaidApart: true }),
+    h(SalesCards, scope),
     h(
       "div",
       { class: "cards" },

@@ -1,8 +1,8 @@
 // The reports on money: takings, taxes, the journal, and the closings of tills.
 
 import { taxName } from "../../shared/orders/details.js";
-import { isRealMethod, methodKey, methodName } from "../../shared/orders/labels.js";
-import { differenceMark, ShiftReport } from "../../shared/shift-report.js";
+import { isMoney, methodKey, methodName } from "../../shared/orders/labels.js";
+import { differenceMark, drawBalances, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
 import { date, dateTime, money } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
@@ -17,18 +17,7 @@ import { hasText, texts } from "../../ui/texts.js";
 import { changeColumn, keyFigures } from "./figures.js";
 import { JournalTools, numberOf } from "./journal-file.js";
 import { provisionalNotice } from "./month-closings.js";
-import {
-  countColumn,
-  cutNote,
-  emptyPeriod,
-  lateNote,
-  moneyColumn,
-  rankedColumn,
-  total,
-  totalFigure,
-  useCompared,
-  useReport,
-} from "./parts.js";
+import { countColumn, cutNote, emptyPeriod, lateNote, moneyColumn, rankedColumn, total, useCompared } from "./parts.js";
 import { contrastWith } from "./periods.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -38,37 +27,46 @@ const t = texts("reports");
 
 const MAX_JOURNAL_LINES = 500;
 
-/** Return the takings of each method, the highest first. @param {Days} days */
+/** Return the takings. `rows` has the methods that are money, the highest first. @param {Days} days */
 export async function readTakings(days) {
-  const { methods } = await call("GET", "/orders/reports/takings", { query: days });
-  return methods.filter(isRealMethod).sort((one, other) => Number(other.total) - Number(one.total));
+  const report = await call("GET", "/orders/reports/takings", { query: days });
+  const rows = report.methods.filter(isMoney).sort((one, other) => Number(other.total) - Number(one.total));
+  return { ...report, rows };
 }
 
 /** @param {ReportProps} props */
 export function Takings(props) {
   /** @param {Schema<"MethodTakings">} row */
   const takenBy = (row) => row.total;
-  return useReport(props, readTakings, (rows, before) => [
-    keyFigures(
-      [
-        totalFigure("taken", rows, before, takenBy),
-        { ...totalFigure("paid_back", rows, before, (row) => row.refunded), wish: "less" },
-      ],
-      contrastWith(props.earlier),
-    ),
-    table({
-      label: t("report_takings"),
-      rows,
-      columns: [
-        rankedColumn(t("method"), rows, (row) => methodName(row.method), takenBy),
-        countColumn("payments", (row) => row.payments, true),
-        moneyColumn("paid", (row) => row.paid, true),
-        moneyColumn("paid_back", (row) => row.refunded),
-        moneyColumn("taken", takenBy),
-        changeColumn(props.earlier, before, (row) => methodKey(row.method), takenBy, true),
-      ],
-    }),
-  ]);
+  return useCompared(props, readTakings, ({ rows, ...report }, before) => {
+    const balances = drawBalances(report);
+    if (rows.length === 0 && !balances) {
+      return emptyPeriod();
+    }
+    return [
+      keyFigures(
+        [
+          { name: "taken", value: report.takings, before: before?.takings },
+          { name: "paid_back", value: report.refunds, before: before?.refunds, wish: "less" },
+        ],
+        contrastWith(props.earlier),
+      ),
+      rows.length > 0 &&
+        table({
+          label: t("report_takings"),
+          rows,
+          columns: [
+            rankedColumn(t("method"), rows, (row) => methodName(row.method), takenBy),
+            countColumn("payments", (row) => row.payments, true),
+            moneyColumn("paid", (row) => row.paid, true),
+            moneyColumn("paid_back", (row) => row.refunded),
+            moneyColumn("taken", takenBy),
+            changeColumn(props.earlier, before?.rows, (row) => methodKey(row.method), takenBy, true),
+          ],
+        }),
+      balances && h("div", { class: "card stack" }, balances),
+    ];
+  });
 }
 
 /** @param {string} taxable */

@@ -8,8 +8,6 @@ import { readTakings } from "./accounting.js";
 import { card, nothing, outlined, useFigures } from "./cards.js";
 import { total } from "./parts.js";
 
-/** @import { Schema } from "../../ui/api.js" */
-
 const t = texts("reports");
 
 /** Cash and card keep their colours from day to day. The other methods take turns with three more. @param {string | null} method @param {number} place */
@@ -21,8 +19,8 @@ export function PaymentsCard(scope) {
   return card(t("payments"), outlined(load, show), scope.addressOf("takings"));
 }
 
-/** @param {Schema<"MethodTakings">[]} rows */
-function show(rows) {
+/** @param {Awaited<ReturnType<typeof readTakings>>} report */
+function show({ rows, takings }) {
   const taken = rows.filter((row) => Number(row.total) > 0);
   const whole = Number(total(taken, (row) => row.total));
   const ring = { cx: 21, cy: 21, r: 18, pathLength: 100 };
@@ -48,7 +46,7 @@ function show(rows) {
       "div",
       { class: "donut" },
       h("svg", { viewBox: "0 0 42 42", "aria-hidden": "true" }, h("circle", ring), arcs),
-      h("p", null, h("strong", null, money(total(rows, (row) => row.total))), h("span", null, t("with_taxes"))),
+      h("p", null, h("strong", null, money(takings)), h("span", null, t("with_taxes"))),
     ),
     rows.length ? h("ul", { class: "methods" }, entries) : nothing("no_payments"),
   ];

@@ -5,8 +5,8 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { card, nothing, outlined, useRounds } from "./cards.js";
 import { PaymentsCard } from "./payments-card.js";
-import { hasSales, knowsHours, readSales, salesFigures, salesPlot } from "./sales-figures.js";
-import { readPaidSales, unpaidCard } from "./unpaid.js";
+import { hasSales, knowsHours, salesFigures, salesPlot } from "./sales-figures.js";
+import { readSalesAndUnpaid, unpaidCard } from "./unpaid.js";
 
 const t = texts("reports");
 
@@ -20,14 +20,16 @@ const sketch = () =>
     SKETCH_PERCENTS.map((percent) => h("span", { style: { height: `${percent}%` } })),
   );
 
-/** One day is drawn by hour, and several by day. @param {import("./cards.js").Scope & { setsUnpaidApart?: boolean }} scope */
+/** One day is drawn by hour, and several by day. @param {import("./cards.js").Scope} scope */
 export function SalesCards(scope) {
   const { days, earlier, round, addressOf } = scope;
   const isByHour = days.from === days.to && knowsHours();
   const report = isByHour ? "hours" : "sales";
-  /** @type {typeof readPaidSales} */
-  const read = scope.setsUnpaidApart ? readPaidSales : readSales;
-  const load = useRounds(() => read(scope, isByHour), [JSON.stringify([days, earlier?.from, earlier?.to])], round);
+  const load = useRounds(
+    () => readSalesAndUnpaid(scope, isByHour),
+    [JSON.stringify([days, earlier?.from, earlier?.to])],
+    round,
+  );
   const plot = outlined(load, (sales) => (hasSales(sales) ? salesPlot(sales) : [sketch(), nothing("no_sales")]));
   return [
     salesFigures(scope, load.data?.now, load.data?.before),

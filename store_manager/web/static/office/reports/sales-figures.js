@@ -40,12 +40,11 @@ async function readUntil(days, until) {
 
 /**
  * Read the sales of both periods. `now` and `before` are for the key figures, and the others are for the chart.
- * @param {Span} span @param {boolean} isByHour @param {true} [paid] Whether unpaid orders are left out.
+ * @param {Span} span @param {boolean} isByHour
  */
-export async function readSales(span, isByHour, paid) {
-  const present = { ...span.days, paid };
-  const earlier = earlierQuery(span);
-  const query = earlier && { ...earlier, paid };
+export async function readSales(span, isByHour) {
+  const present = span.days;
+  const query = earlierQuery(span);
   const until = span.earlier?.until;
   const [hours, hoursBefore, wholeHoursBefore, days, daysBefore] = await Promise.all([
     knowsHours() ? readHours(present) : undefined,

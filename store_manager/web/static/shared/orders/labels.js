@@ -43,10 +43,11 @@ export const methodName = (method) =>
   (hasText("orders", `method_${methodKey(method)}`) ? t(`method_${methodKey(method)}`) : String(method));
 
 /**
- * Tell whether takings are worth a row. A sale that costs nothing books a payment of zero without a method.
- * @param {{ method: string | null, paid: string, refunded: string }} takings
+ * Tell whether a method has moved money. A sale that costs nothing books a payment of zero without a method.
+ * @param {Schema<"MethodTakings">} sums
  */
-export const isRealMethod = ({ method, paid, refunded }) => Boolean(method || Number(paid) || Number(refunded));
+export const isMoney = ({ method, paid, refunded, is_money }) =>
+  is_money && Boolean(method || Number(paid) || Number(refunded));
 
 /** Return the values and labels of a choice among methods. @param {...string} methods */
 export const methodOptions = (...methods) => methods.map((method) => [method, methodName(method)]);

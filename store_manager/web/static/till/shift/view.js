@@ -2,7 +2,7 @@
 
 import { mayOpenWithoutSale, openWithoutSale, reportShutDrawer } from "../../shared/equipment/drawer.js";
 import { figures, moneyOf, unitsOf } from "../../shared/orders/labels.js";
-import { CashMovements, drawerRows, ShiftReport, takingsRows } from "../../shared/shift-report.js";
+import { CashMovements, drawerRows, drawTakings, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
 import { dateTime, money, number as numberText } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -178,7 +178,7 @@ function OpenShift({ till, code }) {
             h(ThisDevice, { till }),
           ],
         },
-        drawTakings(shift),
+        drawSales(shift),
         may("list_receipts") && h(Receipts, { shift }),
       ),
     ];
@@ -201,8 +201,7 @@ function OpenShift({ till, code }) {
 }
 
 /** @param {Shift} shift */
-function drawTakings(shift) {
-  const rows = takingsRows(shift);
+function drawSales(shift) {
   return h(
     "div",
     { class: "card order-card" },
@@ -213,6 +212,6 @@ function drawTakings(shift) {
       Number(shift.returns) !== 0 && keyFigure(t("returns"), money(shift.returns)),
       keyFigure(t("receipt_count"), numberText(shift.receipts)),
     ),
-    rows.length > 0 && figures(rows),
+    drawTakings(shift),
   );
 }
