@@ -32,7 +32,7 @@ from store_manager.services.shop import shop
 from store_manager.services.shop.values import KEPT_EXCESS
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
     from datetime import date, datetime
 
     from store_manager.services.reports.sales import DayRange
@@ -93,6 +93,10 @@ class JournalLine(NamedTuple):
     debit: Decimal
     credit: Decimal
     booked_on: date | None = None
+    taxes: Sequence[summaries.TaxSum] = ()
+    """Those of its whole document."""
+    tax_rate: str | None = None
+    """The name of its rate in an accounting program that adds the tax itself."""
 
 
 class _Document(NamedTuple):
@@ -199,7 +203,9 @@ def _sum_late(kind: str, late: Iterable[_Booking], books: MoneyBooks) -> list[_D
 
 def _list_money_lines(documents: list[_Document]) -> list[JournalLine]:
     by_day = sorted(documents, key=attrgetter("day"))
-    return _list_lines((one.day, one.booked_on, one.name, debits_of(one.figures)) for one in by_day)
+    taxes = {one.name: summaries.by_tax(one.figures) for one in documents}
+    lines = _list_lines((one.day, one.booked_on, one.name, debits_of(one.figures)) for one in by_day)
+    return [line._replace(taxes=taxes[line.document]) for line in lines]
 
 
 def add_stock(lines: list[JournalLine], days: DayRange, late_after: datetime | None = None) -> list[JournalLine]:

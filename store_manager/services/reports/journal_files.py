@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
-from store_manager.services.reports import accounting, month_closings
+from store_manager.services.reports import accounting, month_closings, xero_rates
 from store_manager.services.reports.journal_layouts import DAY_FIRST, LAYOUTS, MONTH_FIRST, Layout, Row
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
@@ -29,9 +29,6 @@ if TYPE_CHECKING:
 _TEXTS = Path(__file__).parents[2] / "web" / "texts" / "areas"
 
 _MONTH_FIRST_CURRENCIES = ("CAD", "USD")
-_NO_TAX_RATES = {"AUD": "BAS Excluded", "GBP": "No VAT", "NZD": "No GST"}
-_USUAL_NO_TAX_RATE = "Tax Exempt"
-"""What Xero calls the rate without tax. The journal has its own lines for taxes, so Xero must add none."""
 
 _OF_A_DAY = re.compile(rf"^(day|{accounting.CORRECTION})/[0-9].*")
 """The documents of money whose names every location has."""
@@ -93,6 +90,8 @@ def write(
             raise _invalid_error(name, f"does not apply to {layout.program}")
     if days.location not in (ALL, MAIN):  # programs take entries with one name for one entry
         lines = [one._replace(document=_OF_A_DAY.sub(rf"\g<0>/{days.location}", one.document)) for one in lines]
+    if "tax_rate" in layout.options:
+        lines = xero_rates.split_sales(lines, settings, currency)
     rows = _list_rows(lines, choices, settings, currency, closed_until)
     _check_numbers(layout, rows)
     name = layout.file_name.format(
@@ -138,7 +137,7 @@ def _list_rows(
                 amount=rounded if rounded == amount else amount,  # an old amount with more places must still balance
                 currency=currency,
                 date_order=choices.date_order or (MONTH_FIRST if currency in _MONTH_FIRST_CURRENCIES else DAY_FIRST),
-                tax_rate=choices.tax_rate or _NO_TAX_RATES.get(currency, _USUAL_NO_TAX_RATE),
+                tax_rate=line.tax_rate or choices.tax_rate or xero_rates.name_rate_without_tax(currency),
             )
         )
     return rows

@@ -17,6 +17,9 @@ if TYPE_CHECKING:
 
 DAY_FIRST, MONTH_FIRST = "DMY", "MDY"
 
+QUICKBOOKS_CUSTOMER = "Store Manager"
+"""QuickBooks refuses a line on Accounts Receivable without a customer. This one stands for all who have an account."""
+
 _MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _MAX_JOURNAL_NO = 21
 """The length of a journal number in QuickBooks."""
@@ -151,6 +154,7 @@ LAYOUTS = {
                 "Debits": _debit,
                 "Credits": _credit,
                 "Description": lambda row: f"{row.title}, {row.label}",
+                "Name": lambda row: QUICKBOOKS_CUSTOMER if row.account == "receivables" else "",
             }
         ),
         numbers=r"[^=+\-@].*",  # it knows accounts by their names

@@ -10,11 +10,12 @@ from itertools import cycle
 import pytest
 
 from store_manager.errors import RequestInvalid
+from store_manager.services.money.summaries import TaxSum
 from store_manager.services.reports.accounting import DOCUMENTS, FIXED_ACCOUNTS, JournalLine
 from store_manager.services.reports.journal_files import Choices, write
 from store_manager.services.reports.journal_layouts import LAYOUTS
 from store_manager.services.reports.sales import DayRange
-from store_manager.services.shop.values import Account, Shop
+from store_manager.services.shop.values import Account, Shop, Tax, TaxClass
 
 DAY = date(2026, 3, 2)
 MARCH = DayRange(date(2026, 3, 1), date(2026, 3, 31), UTC)
@@ -46,9 +47,9 @@ def refusal(*arguments, **options):
     ("layout", "expected"),
     {
         "quickbooks": [
-            "JournalNo,JournalDate,AccountName,Debits,Credits,Description",
-            'order/7KQ4-M2XD/1,02/03/2026,0530,1234.50,,"Order 7KQ4-M2XD/1, Payments: Cash"',
-            'order/7KQ4-M2XD/1,02/03/2026,707,,1234.50,"Order 7KQ4-M2XD/1, Sales"',
+            "JournalNo,JournalDate,AccountName,Debits,Credits,Description,Name",
+            'order/7KQ4-M2XD/1,02/03/2026,0530,1234.50,,"Order 7KQ4-M2XD/1, Payments: Cash",',
+            'order/7KQ4-M2XD/1,02/03/2026,707,,1234.50,"Order 7KQ4-M2XD/1, Sales",',
         ],
         "xero": [
             "*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount",
@@ -93,6 +94,67 @@ def test_options_follow_the_currency_unless_they_are_given():
     assert ",No VAT," in export("xero", currency="GBP").text
     assert ",Sans taxe," in export("xero", tax_rate="Sans taxe").text
     assert refusal("xero", date_order="DMY") == "`date_order` does not apply to Xero."
+
+
+def test_quickbooks_gets_a_customer_for_the_receivables_alone():
+    settings = replace(SHOP, accounts=(*SHOP.accounts, Account("receivables", "Accounts Receivable")))
+    rows = csv.DictReader(io.StringIO(export("quickbooks", sale(account="receivables"), settings).text))
+    assert [(row["AccountName"], row["Name"]) for row in rows] == [
+        ("Accounts Receivable", "Store Manager"),
+        ("707", ""),
+    ]
+
+
+TAXED_SHOP = Shop(
+    taxes=(Tax("VAT", ()),),
+    accounts=tuple(Account(name, name[:7]) for name in ("payments:CASH", "sales", "returns", "tax:VAT")),
+)
+
+
+def export_to_xero(debits, taxes, currency="GBP", settings=TAXED_SHOP):
+    """Return the account, rate and amount of each line. A tax is its percent, its base and the exempt sales."""
+    sums = [TaxSum("VAT", *map(Decimal, tax), Decimal(0), Decimal(0)) for tax in taxes]
+    lines = [
+        JournalLine(DAY, f"day/{DAY}", account, None, max(Decimal(debit), 0), max(-Decimal(debit), 0), taxes=sums)
+        for account, debit in debits.items()
+    ]
+    rows = csv.DictReader(io.StringIO(export("xero", lines, settings, currency).text))
+    return [(row["*AccountCode"], row["*TaxRate"], row["*Amount"]) for row in rows]
+
+
+def test_xero_gets_the_net_sales_by_rate_and_only_the_tax_that_it_does_not_add_itself():
+    debits = {"payments:CASH": "23.23", "returns": "5.00", "sales": "-26.02", "tax:VAT": "-2.21"}
+    assert export_to_xero(debits, [("20", "10.02", "4.00"), ("5", "4.00", "0"), ("0", "1.00", "0")]) == [
+        ("payment", "No VAT", "23.23"),
+        ("returns", "No VAT", "5.00"),
+        ("sales", "No VAT", "-5.00"),
+        ("tax:VAT", "No VAT", "-0.01"),  # Xero adds 2.00 and 0.20
+        ("sales", "Zero Rated Income", "-7.00"),  # 4.00 exempt, 1.00 at 0% and 2.00 without a tax
+        ("sales", "20% (VAT on Income)", "-10.02"),
+        ("sales", "5% (VAT on Income)", "-4.00"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("currency", "percent", "rate"), [("AUD", 10, "GST on Income"), ("NZD", 15, "15% GST on Income")]
+)
+def test_a_refund_lowers_the_sales_of_its_rate_in_xero(currency, percent, rate):
+    debits = {"payments:CASH": -100 - percent, "returns": 100, "tax:VAT": percent}
+    *others, last = export_to_xero(debits, [(percent, -100, 0)], currency)
+    assert last == ("sales", rate, "100.00")
+    assert [account for account, *_ in others] == ["payment", "returns", "sales"]
+
+
+def test_xero_gets_no_rate_that_it_may_not_know_and_none_from_a_shop_without_taxes():
+    debits = {"payments:CASH": 12, "sales": -10, "tax:VAT": -2}
+    assert export_to_xero(debits, [(20, 10, 0)], "EUR")[1:] == [
+        ("sales", "Tax Exempt", "-10.00"),
+        ("tax:VAT", "Tax Exempt", "-2.00"),
+    ]
+    assert export("xero", currency="GBP").text.count(",No VAT,") == 2
+    doubled = replace(TAXED_SHOP, tax_classes=(TaxClass("wine", ("VAT", "WET")),))
+    with pytest.raises(RequestInvalid, match="tax classes have more: wine"):
+        export_to_xero(debits, [], settings=doubled)
 
 
 def test_missing_and_unfit_account_numbers_are_named():
