@@ -41,7 +41,8 @@ def found(client: Any, **filters: str) -> list[str]:
 
 def test_a_sale_without_a_customer_is_an_order_like_any_other(client: Any, today) -> None:
     product, jane = shops.new_product(5), shops.new_user()
-    buy(client, product.product_id, user_id=str(jane.user_id))
+    of_jane = buy(client, product.product_id, user_id=str(jane.user_id))
+    client.post(f"/orders/{of_jane['order_id']}/payment")
     order = buy(client, product.product_id, 2)
     assert order["user_id"] is buy(client, product.product_id, user_id=None)["user_id"] is None
 
@@ -53,7 +54,7 @@ def test_a_sale_without_a_customer_is_an_order_like_any_other(client: Any, today
     assert client.post(f"{address}/fulfilment").json["status"] == "FULFILLED"
 
     best = client.get("/orders/reports/best-sellers?limit=100").json["best_sellers"]
-    assert [one["quantity"] for one in best if one["product_id"] == str(product.product_id)] == [4]
+    assert [one["quantity"] for one in best if one["product_id"] == str(product.product_id)] == [3]
     spenders = client.get("/orders/reports/highest-spenders?limit=100").json["highest_spenders"]
     assert [one["orders"] for one in spenders if one["user_id"] == str(jane.user_id)] == [1]
     assert None not in [one["user_id"] for one in spenders]
