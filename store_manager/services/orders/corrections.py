@@ -1,4 +1,4 @@
-"""What a manager puts right after a sale: the method of a payment or a refund, and the flags of an offline sale."""
+"""What a manager puts right after a sale: a mistyped payment or refund, and the flags of an offline sale."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -37,26 +38,40 @@ MAX_CORRECTIONS = 20
 
 
 def correct_method(
-    order_id: UUID, method: str, number: int | None = None, version: int | None = None, reference: str | None = None
+    order_id: UUID,
+    method: str,
+    number: int | None = None,
+    version: int | None = None,
+    reference: str | None = None,
+    face_value: Decimal | None = None,
 ) -> Order:
     """Move a payment or a refund to another method or `reference`, in the present shift of its till. Idempotent.
 
-    `number` is that of its entry, by default of the only payment. Raises as `lifecycle.advance`.
+    `number` is that of its entry, by default of the only payment. A voucher can get another `face_value`.
+    Raises `UpgradeUnfinished` for a face value, and as `lifecycle.advance`.
     """
+    if face_value is not None:
+        upgrades.require_finished("Correcting a face value")
     if reference and method == ACCOUNT:
         raise field_error("reference", f"must be left out for {ACCOUNT}")
 
     def step(order: Order) -> Order | None:
         wrong = _find_entry(order, number)
         locations.require_allowed(wrong.location or order.location)
-        if methods.key(wrong.method) == methods.key(method) and reference in (None, wrong.reference):
+        new_excess = None if face_value is None else _find_new_excess(order, wrong, method, face_value)
+        keeps_method = methods.key(wrong.method) == methods.key(method)
+        keeps_value = new_excess in (None, excess.of_payment(order, wrong.number))
+        if keeps_method and keeps_value and reference in (None, wrong.reference):
             return order
         _require_possible(order, wrong, method)
         shown: dict[str, Any] = {"payment_method": method} if money_taken.is_shown_payment(order, wrong) else {}
         if shown and reference:
             shown["payment_reference"] = reference
         planned = _plan_corrections(order, [wrong], method)
-        right = planned[1] = replace(planned[1], reference=reference)
+        right = replace(planned[1], reference=reference or (wrong.reference if keeps_method else None))
+        if new_excess is not None:
+            right = replace(right, rounding=_find_rounding(order, wrong, method) + new_excess, tendered=face_value)
+        planned[1] = right
         at, by = planned[0].at, planned[0].by
         with lifecycle.changing(order, at, change_log.additions_of_order(order_id, at, by)):
             if reference:
@@ -65,6 +80,17 @@ def correct_method(
             return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, version, None, step)
+
+
+def _find_new_excess(order: Order, wrong: Entry, method: str, face_value: Decimal) -> Decimal:
+    """Return the excess that a payment has with this face value. Raises `RequestInvalid` unless it is a voucher's."""
+    stays_voucher = methods.key(method) == methods.key(wrong.method) and excess.of_payment(order, wrong.number)
+    if wrong.kind != EntryKind.PAYMENT or not (stays_voucher or shop.current().keeps_excess(method)):
+        raise field_error("face_value", "is only for a payment by a method with `keeps_excess`")
+    paid = wrong.amount + _find_rounding(order, wrong, method)
+    if face_value < paid:
+        raise field_error("face_value", f"must be at least {paid}")
+    return face_value - paid
 
 
 def _require_possible(order: Order, wrong: Entry, method: str) -> None:
@@ -207,10 +233,10 @@ def _find_source(order: Order, number: int) -> bookings.Booking | None:
 
 
 def _find_excess(order: Order, wrong: Entry, method: str) -> Decimal:
-    """Return the excess that a payment has with this method: its first one, if the method keeps an excess."""
+    """Return the excess that a payment has with this method: its latest one, if the method keeps an excess."""
     if methods.key(method) == methods.key(wrong.method):
         return excess.of_payment(order, wrong.number)
-    return excess.sum_in(order, [wrong]) if shop.current().keeps_excess(method) else ZERO
+    return excess.find_latest(order, wrong.number) if shop.current().keeps_excess(method) else ZERO
 
 
 def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:

@@ -1,11 +1,14 @@
 """The shop's own payment methods."""
 
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 
 from store_manager import clocks
+from store_manager.maintenance.audit.order_money import find_wrong_money
+from store_manager.services.orders import lifecycle
 from tests.support.shop.tills import TillClient, configured_shop, pick
+from tests.support.upgrades import unfinished_upgrade
 
 VOUCHER = {"method": "VOUCHER", "name": "Meal <voucher>"}
 
@@ -114,15 +117,59 @@ def test_a_deposit_has_no_excess_and_a_correction_moves_that_of_the_last_payment
     assert journal_of(counter, order) == [("0.00", "3.00"), ("3.00", "0.00"), ("0.00", "3.00")]
 
 
-def test_a_mistyped_face_value_is_undone_as_the_manual_says(counter):
+def test_a_mistyped_face_value_is_corrected_without_a_refund(counter):
     offer(counter, KEEPING)
     counter.items()
-    sale = counter.sell_units(1, BY_VOUCHER | {"amount": "1150"})
+    sale = counter.sell_units(1, BY_VOUCHER | {"amount": "1150", "reference": "V-7"})
+    for _ in range(2):
+        corrected = counter.on(sale, "payment", "PATCH", method="voucher", face_value="11.50")
+    assert [pick(one, "amount tendered reference") for one in corrected["entries"][1:]] == [
+        ["-10.00", "-1150.00", None],
+        ["10.00", "11.50", "V-7"],
+    ]
+    assert closing_of(counter) == ({"VOUCHER": "11.50"}, "1.50", "0.00")
+    assert journal_of(counter, sale) == [("0.00", "1140.00"), ("1138.50", "0.00")]
+    assert counter.get(f"/changes?id={sale['order_id']}")["changes"][0]["details"] == "face_value: 1150.00 → 11.50"
+    counter.take_back(sale, method="CASH")
+    assert closing_of(counter) == ({"CASH": "-10.00", "VOUCHER": "11.50"}, "1.50", "0.00")
+    assert list(find_wrong_money(lifecycle.get(UUID(sale["order_id"])))) == []
+
+
+@pytest.mark.parametrize(("face_value", "excess"), [("12.00", "2.00"), ("10.00", "0.00")])
+@pytest.mark.parametrize("payment", [BY_VOUCHER, {"method": "VOUCHER"}, {"method": "CASH", "tendered": "20"}])
+def test_a_corrected_face_value_comes_back_with_its_method(counter, payment, face_value, excess):
+    offer(counter, KEEPING)
+    counter.items()
+    sale = counter.sell_units(1, payment)
+    counter.on(sale, "payment", "PATCH", method="VOUCHER", face_value=face_value)
     counter.on(sale, "payment", "PATCH", method="CARD")
-    counter.take_back(sale)
-    counter.sell_units(1, BY_VOUCHER)
-    totals, excess, _ = closing_of(counter)
-    assert (totals["VOUCHER"], totals.get("CARD", "0.00"), excess) == ("11.50", "0.00", "1.50")
+    totals, *others = closing_of(counter)
+    assert (totals["CARD"], others) == ("10.00", ["0.00", "0.00"])
+    counter.on(sale, "payment", "PATCH", method="VOUCHER")
+    totals, *others = closing_of(counter)
+    assert (totals["VOUCHER"], others) == (face_value, [excess, "0.00"])
+
+
+def test_the_face_value_of_an_offline_sale_is_compared_with_what_the_till_charged(counter):
+    offer(counter, KEEPING)
+    counter.items()
+    sale = counter.sell_units(1, BY_VOUCHER, sold_at=clocks.system_time().isoformat(), expected_total="9.00")
+    counter.on(sale, "payment", "PATCH", method="VOUCHER", face_value="9.50")
+    assert closing_of(counter) == ({"VOUCHER": "9.50"}, "0.50", "-1.00")
+    counter.take_back(sale, method="CASH")
+    assert closing_of(counter) == ({"CASH": "-9.00", "VOUCHER": "9.50"}, "0.50", "0.00")
+
+
+def test_a_face_value_needs_a_voucher_that_covers_its_payment_and_a_finished_upgrade(counter):
+    offer(counter, KEEPING)
+    counter.items()
+    sale = counter.take_back(counter.sell_units(1, BY_VOUCHER))
+    right = {"method": "VOUCHER", "face_value": "12.00"}
+    for wrong in ({"face_value": "9.99"}, {"method": "CARD"}, {"entry": 2}):
+        refusal = counter.on(sale, "payment", "PATCH", status=400, **right | wrong)
+        assert [one["param"] for one in refusal["errors"]] == ["face_value"]
+    with unfinished_upgrade():
+        assert counter.on(sale, "payment", "PATCH", status=409, **right)["code"] == "UPGRADE_UNFINISHED"
 
 
 def test_another_method_pays_at_most_what_is_due(counter):

@@ -125,6 +125,13 @@ def change_payment_methods(shop):
     return Call("/shop", {"payment_methods": [{"method": "CHEQUE", "name": "Cheque"}]}, vary, only=("payment_methods",))
 
 
+@case("correct_payment")
+def correct_face_value(shop):
+    shop.enter_context(configured_shop(payment_methods=[{"method": "BON", "name": "Bon", "keeps_excess": True}]))
+    url = f"/orders/{sell(shop, payments=[{'method': 'BON', 'amount': 900}])}"
+    return Call(f"{url}/payment", {"method": "BON"}, {"face_value": 90}, read=url)
+
+
 @case("move_cash")
 def move_cash(shop):
     url = f"{open_till(shop)}/cash-movements"
