@@ -324,7 +324,10 @@ def _add_units(
     baskets.check_items(additions.items(), found)
     # An order with tax rates keeps its exemptions. Only one without needs those of its customer.
     customer = user_rows.find(head.user_id) if head.user_id and not order.terms.rates else None
-    rates, present_terms = baskets.find_terms(found.values(), customer, head.created_at, timezone, order.location)
+    kept_exemptions = order.terms.exempt_from if order.terms.rates else ()
+    rates, present_terms = baskets.find_terms(
+        found.values(), customer, head.created_at, timezone, order.location, kept_exemptions
+    )
     pricing_by_product = _read_pricing_by_product(order)
     lines = list(kept_lines)
     for item in additions.values():

@@ -5,7 +5,7 @@ from decimal import Decimal
 import pytest
 
 from tests.support.shop.invoices import BUYER, invoicing_shop
-from tests.support.shop.sale_items import new_item, one, taxes_of
+from tests.support.shop.sale_items import as_clerk, new_item, one, taxes_of
 from tests.support.upgrades import unfinished_upgrade
 
 RELIEF = {"tax_exemption": "Status card 12", "exempt_from": "hst:8"}
@@ -70,3 +70,13 @@ def test_a_part_must_be_one_part_of_a_known_tax(api, codes):
 def test_a_part_waits_for_the_end_of_the_upgrade(api):
     with unfinished_upgrade():
         assert api.call("POST", "/users", name="Ann", status=409, **RELIEF)["code"] == "UPGRADE_UNFINISHED"
+
+
+def test_further_items_of_an_order_get_its_exempt_part_while_the_customer_has_it(api, monkeypatch):
+    with invoicing_shop("ontario", prices_include_tax=True):
+        user_id, first, second = new_customer(api), new_item("113.00"), new_item("226.00")
+        order = api.on(api.place(first, user_id=user_id), "items", "PUT", items=[first, second])
+        assert (order["total"], taxes_of(order)) == ("315.00", {"HST": "15.00", "HST:8": "0.00"})
+        api.call("PATCH", f"/users/{user_id}", tax_exemption=None)
+        as_clerk(monkeypatch)
+        api.on(order, "items", "PUT", items=[first, second | {"quantity": 2}], status=403)

@@ -7,9 +7,11 @@ import pytest
 
 from store_manager.dao import mails as mail_rows
 from store_manager.dao import orders as order_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.catalogue import ordered_products, products
 from store_manager.services.documents import open_orders, promises
+from store_manager.services.money import accounts
 from store_manager.services.till_records.records import Record
 from store_manager.services.unique_values import row_changes
 from tests.support import stories
@@ -302,3 +304,35 @@ def test_a_switch_that_an_older_release_has_let_through_can_be_undone(shop):
     assert ordered_products.has_switch(order_rows.find(UUID(order["order_id"])).lines, may_be_old=True)
     shop.call("PATCH", shop.path, tracked=True)
     assert shares_in(shop.receive(1)) == [(order["number"], 1, False)]
+
+
+@pytest.mark.parametrize(("amount", "write"), [("0.50", "add_entries"), (None, "change_status")])
+def test_an_erasure_that_overtakes_a_payment_refuses_it(shop, before, amount, write):
+    user_id = shop.new_customer()
+    order = shop.order_of(1, user_id=user_id)
+    payment = {"method": "CARD"} | ({"amount": amount} if amount else {})
+    before(order_rows, write, lambda: shop.call("DELETE", f"/users/{user_id}", status=204))
+
+    assert shop.on(order, "payment", status=409, **payment)["code"] == "ORDER_STATE_CONFLICT"
+
+    assert shop.get(f"/orders/{order['order_id']}")["entries"] == []
+    shop.on(order, "customer", "PUT", user_id=None, replaces=user_id)
+    assert shop.on(order, "payment")["status"] == "PAID"
+
+
+def test_a_deposit_that_overtakes_an_erasure_keeps_the_customer(shop, before):
+    user_id = shop.new_customer()
+    order = shop.order_of(1, user_id=user_id)
+    before(user_rows, "change", lambda: shop.on(order, "payment", method="CARD", amount="0.50"))
+
+    assert numbers_in(shop.call("DELETE", f"/users/{user_id}", status=409)) == [order["number"]]
+
+    assert shop.get(f"/users/{user_id}")["phone"] == PHONE
+    assert shop.on(order, "payment")["status"] == "PAID"
+
+
+def test_an_order_takes_no_deposit_while_its_customer_is_being_erased(shop, before):
+    user_id = shop.new_customer()
+    order = shop.order_of(1, user_id=user_id)
+    before(accounts, "close", lambda: shop.on(order, "payment", method="CARD", amount="0.50", status=409))
+    shop.call("DELETE", f"/users/{user_id}", status=204)
