@@ -165,6 +165,9 @@ def test_an_offline_order_is_listed_by_its_note_and_is_late_but_not_ready_withou
     choose_more(page, "Customer order")
     page.see("A deposit needs the connection.")
     page.fill("Pick-up day", "2020-05-04")
+    page.click("Save the order")
+    page.see("This day is over.")
+    page.fill("Pick-up day", "2031-05-04")
     page.fill("Note", name)
     page.click("Save the order")
     page.click("Orders")
@@ -172,8 +175,10 @@ def test_an_offline_order_is_listed_by_its_note_and_is_late_but_not_ready_withou
     page.check("till-unsent-orders")
     page.reconnect()
     page.wait(lambda: "Not sent yet" not in page.text() and name in page.text(), "the sent order")
+    order = site.patch(f"/orders/{booked(site, diary)['order_id']}", {"pickup_at": "2020-05-04T12:00:00Z"})
+    page.reload()
     assert find_missing(("To check", "Late"), page.row(name)) == []
-    page.click(booked(site, diary)["number"])
+    page.click(order["number"])
     page.see("their stock is not tracked: Diary", "Late")
 
 

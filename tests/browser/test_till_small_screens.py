@@ -6,11 +6,12 @@ import pytest
 
 from store_manager.models.shop import LoyaltyRule
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import items, open_counter, open_line, scan, wait_until_installed
+from tests.support.browser.till_driver import items, open_counter, open_line, scan
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 
 SCREENS = [(1024, 694), (390, 664), (375, 647)]
+SMALLEST = (360, 600)
 
 # The tiles are left out: they scroll beneath the basket. A long form ends where its bar of buttons begins.
 FIND_FAULTS = """
@@ -55,8 +56,8 @@ def fits(page):
     """Check a step on each screen. The keys and the named controls must show whole. The last screen stays."""
     faults = {}
 
-    def check(step, *names):
-        for width, height in SCREENS:
+    def check(step, *names, screens=SCREENS):
+        for width, height in screens:
             page.resize(width, height)
             needed = [page.wait(lambda name=name: page.find("button, input", name), repr(name)) for name in names]
             if found := page.driver.execute_script(FIND_FAULTS, needed):
@@ -89,6 +90,13 @@ def shop(page, site):
         finally:
             page.driver.get("about:blank")
             reopen(site.app)
+
+
+def sign_in(page):
+    page.fill("NIP", PIN)
+    page.click("Se connecter")
+    page.see("Panier")
+    open_counter(page, language="fr")
 
 
 def fill_the_basket(page, fits, teas, cheese, customer):
@@ -140,15 +148,12 @@ def pay_in_three_parts(page, fits):
     fits("sold", "Vente suivante")
 
 
-def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, fits, request):
+def test_no_control_covers_another_and_no_key_needs_scrolling(page, shop, fits):
     teas, cheese, customer, sale, order = shop
     page.open("/counter", language="fr")
     page.click("Ada")
     fits("pin", "Se connecter")
-    page.fill("NIP", PIN)
-    page.click("Se connecter")
-    page.see("Panier")
-    open_counter(page, language="fr")
+    sign_in(page)
     fill_the_basket(page, fits, teas, cheese, customer)
     pay_in_three_parts(page, fits)
 
@@ -182,12 +187,40 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     page.click("Compter et")
     fits("closing", "Espèces comptées", "Comparer")
 
-    request.getfixturevalue("service_worker")  # without it, a longer notice asks the clerk to keep the page open
+
+def test_an_exchange_and_an_offline_payment_in_several_parts_fit(page, site, shop, fits):
+    teas, _, _, sale, _ = shop
+    page.open("/counter", language="fr")
+    page.click("Ada")
+    sign_in(page)
+    page.open(f"/counter#/orders/{sale['order_id']}", language="fr")
+    page.click("Échanger")
+    page.see("Ce qui revient")
+    for tea in teas[1:3]:
+        page.click(tea["name"])
+    page.fill(teas[0]["name"], "1")
+    page.see("11,50 $")
+    fits("exchange", "Passer au paiement")
+
     open_counter(page, language="fr")
-    wait_until_installed(page)
     scan(page, teas[0]["barcode"])
     site.line.is_cut = True
     page.driver.execute_script("dispatchEvent(new Event('online'))")
-    page.see("Pas de connexion")
+    page.see("Pas de connexion", "Gardez cette page ouverte")  # as on plain HTTP, it has no service worker
     page.click("Payer")
-    fits("offline", "Espèces", "Carte")
+    fits("offline", "Espèces", "Carte", screens=[*SCREENS, SMALLEST])
+    methods = ("Espèces", "Carte", "Chèque")
+    for paid, method in enumerate(methods, start=1):
+        page.fill("Montant remis", "2")
+        page.click(method)
+        page.see(f"{2 * paid},00 $ payé sur")
+    fits("parts", "Espèces", "Carte", *(f"Retirer {method}" for method in methods), screens=[*SCREENS, SMALLEST])
+
+    page.fill("Montant remis", "200000")
+    page.click("Espèces")
+    page.see("Le client a-t-il remis 200 000,00 $ en espèces ?")
+    page.screenshot("small-much-cash")
+    page.click("Annuler")
+    page.fill("Montant remis", "20")
+    page.click("Espèces")
+    page.see("Vente suivante", "14,50 $")

@@ -1,7 +1,7 @@
 // The customer of a basket, and the one step that makes a basket a customer order.
 
 import { useCustomerSearch } from "../shared/customer-search.js";
-import { joinPickup, splitPickup } from "../shared/orders/pickup.js";
+import { isOverdue, joinPickup, splitPickup } from "../shared/orders/pickup.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { incompleteDates } from "../ui/form.js";
@@ -147,6 +147,9 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
     }
     if (pickup.time && !pickup.day) {
       throw new Mistake(orders("pickup_needs_day"));
+    }
+    if (isOverdue(joinPickup(pickup, location), location)) {
+      throw new Mistake(texts("ui")("day_is_over"));
     }
     const deposit = readDeposit(till, typedDeposit, total);
     cart.agreedShortages = shortages;

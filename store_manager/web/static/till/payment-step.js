@@ -22,6 +22,7 @@ import {
   excessOf,
   isCharged,
   isMoney,
+  isUnlikelyCash,
   MAX_TENDERS,
   overchargeOf,
   paymentOf,
@@ -243,7 +244,19 @@ export function PaymentStep({
     return amount ?? everything;
   }
 
-  const payCash = (typed = text) => put({ method: "CASH", offered: amountTaken(roundCash(due, step), typed) });
+  async function payCash(typed = text) {
+    const owed = roundCash(due, step);
+    const offered = amountTaken(owed, typed);
+    const question = {
+      title: own("much_cash", { amount: format(offered) }),
+      text: own("much_cash_text", { change: format(offered - owed) }),
+      action: own("take_much_cash"),
+    };
+    if (!isUnlikelyCash(offered, owed) || (await confirm(question))) {
+      return put({ method: "CASH", offered });
+    }
+    return focusField(document.getElementById("tendered"));
+  }
 
   /** @param {string} method CARD, or one of the shop's own. */
   async function payWithoutChange(method) {
@@ -432,7 +445,7 @@ export function PaymentStep({
     h(AmountDue, { total: toUnits(total, places), due, cash, places, onBack: cancel }),
     h(
       "div",
-      { class: "tenders" },
+      { class: tenders.length > 1 ? "tenders several" : "tenders" },
       isBlocked && h(Notice, { kind: "warn" }, t("scans_first")),
       due === 0n && failure,
       allowsPart && due > 0n && paid.length > 0 && button(t("take_deposit"), finishAsPaid),

@@ -103,6 +103,12 @@ function drawLines({ lines, currency, status }) {
   });
 }
 
+/** The discount of one line names its item. @param {Order} order @param {Order["discounts"][number]} discount */
+function nameDiscount({ lines }, { reason, line }) {
+  const item = lines.find((one) => one.line === line);
+  return [t("discount", { reason }), item?.name].filter(Boolean).join(" · ");
+}
+
 /** @param {Order} order */
 function drawTotals(order) {
   /** @param {string} name @param {string} amount @returns {[string, string]} */
@@ -112,7 +118,7 @@ function drawTotals(order) {
   );
   return figures([
     ...(order.promotions ?? []).filter((one) => Number(one.amount)).map((one) => row(one.name, `-${one.amount}`)),
-    ...order.discounts.map(({ reason, applied }) => row(t("discount", { reason }), `-${applied}`)),
+    ...order.discounts.map((discount) => row(nameDiscount(order, discount), `-${discount.applied}`)),
     ...taxes,
     order.tax_exemption !== null && [t("exemption"), order.tax_exemption],
     [t("total"), money(order.total, order.currency), true],

@@ -93,3 +93,9 @@ export const equalShares = (due, step) =>
   [2, 3, 4]
     .map((parts) => ({ parts, amount: roundCash(due / BigInt(parts), step) }))
     .filter(({ amount }) => amount > 0n && amount < due);
+
+/** The change, in minor units, that few banknotes cause. */
+const MUCH_CHANGE = 50_000n;
+
+/** Tell whether so much cash was probably mistyped, as without its decimal point. @param {bigint} offered @param {bigint} due */
+export const isUnlikelyCash = (offered, due) => offered - due >= MUCH_CHANGE && offered >= 10n * due;

@@ -1,9 +1,9 @@
 // The steppers with which people say how many units of each line are handed over, returned or cancelled.
 
-import { LARGE_UNITS, parseUnits, unitsInput } from "../../shared/measures.js";
+import { LARGE_UNITS, parseUnits, priceText, unitsInput } from "../../shared/measures.js";
 import { inUnits } from "../../shared/orders/refunds.js";
 import { Field } from "../../ui/form.js";
-import { money, quantity } from "../../ui/formats.js";
+import { quantity } from "../../ui/formats.js";
 import { Keypad } from "../../ui/keypad.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -108,7 +108,7 @@ export function UnitFields({ order, form, available, opensPacks, hasFocus = true
       label: line.unit ? `${item} (${LARGE_UNITS[line.unit]})` : item,
       hint: t(hasTwin ? "available_at" : "available", {
         units: line.unit ? quantity(most / 1000, LARGE_UNITS[line.unit]) : quantity(most),
-        price: money(line.unit_price),
+        price: priceText(line.unit_price, line.unit ?? undefined, line.price_per ?? 1),
       }),
       max: line.unit ? most / 1000 : most,
       placeholder: "0",
