@@ -48,7 +48,8 @@ class MonthClosing(StoreModel):
     made_at = columns.DateTime()
     made_by = columns.Text()
     currency = columns.Text()
-    timezone = columns.Text()
+    timezones = FrozenMap(columns.Text(), columns.Text())
+    """The time zone of each location, and that of `all`. Its months keep them."""
     set_up_days = FrozenMap(columns.Text(), columns.Date())
     """The last day of each location's set-up, as the closing has used it."""
 

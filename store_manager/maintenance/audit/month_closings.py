@@ -58,7 +58,7 @@ def _judge(closing: MonthClosing, former: MonthClosing | None) -> Iterator[Findi
             yield Finding(Code.CLOSED_MONEY_WRONG, "The closed days do not add up to the closing's totals", where)
         elif day := _find_differing_day(rows, booked[location]):
             what = f"{day} was closed with other bookings than it has now, and the next open day makes up for that"
-            yield Finding(Code.CLOSED_MONEY_WRONG, what, where, Severity.NOTE)  # as after a change of the time zone
+            yield Finding(Code.CLOSED_MONEY_WRONG, what, where, Severity.NOTE)
 
 
 def _add_up(before: Figures, rows: list[ClosedMoney]) -> bool:
@@ -72,7 +72,7 @@ def _find_differing_day(rows: list[ClosedMoney], booked: dict[date, Figures]) ->
 
 def _sum_bookings(closing: MonthClosing) -> dict[str, dict[date, Figures]]:
     """Return, by location and day, the sum of the bookings of a closing's months that had arrived before it."""
-    timezones = closed_money.list_timezones()
+    timezones = closed_money.keep_closed_days(closed_money.list_timezones())
     start = clocks.bounds_of_day(closing.first_month, timezones[ALL])[0] - timedelta(days=2)
     end = clocks.bounds_of_day(closing.last_day, timezones[ALL])[1] + timedelta(days=2)  # other zones' days, too
     sums = defaultdict[str, dict[date, Figures]](lambda: defaultdict(Figures))

@@ -26,11 +26,12 @@ from store_manager.dao import valuations as valuation_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_repeatedly
 from store_manager.maintenance.audit.stocks import StockCheck
+from store_manager.models.locations import MAIN
 from store_manager.models.month_closings import next_month
 from store_manager.models.products import Product
 from store_manager.models.valuations import PRODUCT_SOURCE, Valuation, source_of_transfer
 from store_manager.services.shop import shop
-from store_manager.services.valuation import closed_stock, packing, rules, valuations
+from store_manager.services.valuation import calendars, closed_stock, packing, rules, valuations
 from store_manager.services.valuation.bases import Basis
 from store_manager.services.valuation.ledgers import Ledger
 from store_manager.services.valuation.movements import Documents, History
@@ -108,9 +109,9 @@ class _StoredBooks:
         reader = _FactReader(product, self._former_costs.get(product_id, []), self.stocks[product_id], self._documents)
         closed: Closed | None = None
         former: MonthClosing | None = None
-        for closing in self._closings:
+        for count, closing in enumerate(self._closings, 1):
             rows = self._closed[product_id, closing.closing_id]
-            if not _ClosingCheck(reader, closing, former, closed).agrees_with(rows):
+            if not _ClosingCheck(reader, closing, _basis_of(self._closings[:count]), former, closed).agrees_with(rows):
                 yield _describe_closing(product_id, closing)
             closed = Closed(closing.last_day, _read_totals(rows))
             former = closing
@@ -216,18 +217,21 @@ def _read_totals(rows: list[ClosedStock]) -> Totals:
     return packing.unpack_totals(rows[-1].totals or "[]") if rows else {}
 
 
+def _basis_of(closings: list[MonthClosing]) -> Basis:
+    """Return the settings with which the last of these closings was made."""
+    last = closings[-1]
+    timezone = calendars.timezone_of(MAIN, ZoneInfo(last.timezones[MAIN]), closings)
+    return Basis(last.currency, timezone, tuple(last.set_up_days.items()))
+
+
 class _ClosingCheck(NamedTuple):
     """Judges one product's part of a closing. `closed` is what the `former` closing has kept."""
 
     reader: _FactReader
     closing: MonthClosing
+    basis: Basis
     former: MonthClosing | None
     closed: Closed | None
-
-    @property
-    def basis(self) -> Basis:
-        """The settings with which the closing was made."""
-        return Basis(self.closing.currency, ZoneInfo(self.closing.timezone), tuple(self.closing.set_up_days.items()))
 
     def agrees_with(self, rows: list[ClosedStock]) -> bool:
         """Tell whether these are exactly the product's rows."""

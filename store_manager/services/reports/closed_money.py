@@ -21,6 +21,7 @@ from store_manager.services.indexes import periods
 from store_manager.services.money import journal
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import locations, regions, shop
+from store_manager.services.valuation import calendars
 from store_manager.settings import in_use
 
 if TYPE_CHECKING:
@@ -34,10 +35,16 @@ if TYPE_CHECKING:
 
 
 def list_timezones() -> dict[str, tzinfo]:
-    """Return the time zone of each location, and that of `ALL`."""
+    """Return the present time zone of each location, and that of `ALL`."""
     shop.current()  # a command may not have read the store's time zone yet
     timezones = locations.list_timezones(regions.timezone_of(in_use.get()))
     return timezones | {ALL: timezones[MAIN]}
+
+
+def keep_closed_days(timezones: Mapping[str, tzinfo]) -> dict[str, tzinfo]:
+    """Return these present time zones as the books have them, in which closed months keep their own."""
+    closings = closing_rows.list_valid()
+    return {location: calendars.timezone_of(location, present, closings) for location, present in timezones.items()}
 
 
 def list_rows(
@@ -119,8 +126,9 @@ class MoneyBooks:
 
     @classmethod
     def read(cls, days: DayRange) -> MoneyBooks:
-        """Return the books of these days, with the closings that are valid now."""
-        return cls(days, closing_rows.list_valid())
+        """Return the books of these days, with the closings that are valid now and their time zones."""
+        closings = closing_rows.list_valid()
+        return cls(replace(days, timezone=calendars.timezone_of(days.location, days.timezone, closings)), closings)
 
     def total(self) -> Figures:
         """Return the sum of the days, with the corrections that show on them."""

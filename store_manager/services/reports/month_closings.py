@@ -104,7 +104,8 @@ def is_provisional(last_day: date) -> bool:
 def find_running_month() -> date:
     """Return the earliest month that can't be closed yet: a location is still in it, or its sales may be in flight."""
     moment = clocks.now() - valuations.IN_FLIGHT
-    return min(clocks.day_of(moment, timezone) for timezone in closed_money.list_timezones().values()).replace(day=1)
+    timezones = closed_money.keep_closed_days(closed_money.list_timezones())
+    return min(clocks.day_of(moment, timezone) for timezone in timezones.values()).replace(day=1)
 
 
 def find_next_month(closed_until: date | None) -> date | None:
@@ -151,7 +152,8 @@ def _try_to_close(month: date, number: int, made_by: str | None) -> MonthClosing
     """Return the closing with this number, or None if a late booking or another entry of the log came between."""
     former = next(reversed(closing_rows.list_valid()), None)
     basis = Basis.of(shop.read())
-    timezones = closed_money.list_timezones()
+    present_zones = closed_money.list_timezones()
+    timezones = closed_money.keep_closed_days(present_zones)
     closing = MonthClosing(
         book=BOOK,
         number=number,
@@ -161,7 +163,7 @@ def _try_to_close(month: date, number: int, made_by: str | None) -> MonthClosing
         month=month,
         made_by=made_by,
         currency=basis.currency,
-        timezone=str(basis.timezone),
+        timezones={location: str(timezone) for location, timezone in present_zones.items()},
         set_up_days=dict(basis.set_up_days),
     )
     try:

@@ -49,7 +49,7 @@ def read(days: DayRange) -> PeriodBooks:
     debits = accounting.debits_of(figures)
     balances = accounting.debits_of(books.find_balances())
     with long_reports.step(0.1, 0.5):
-        steps = revenue_steps.sum_orders(books)
+        steps = revenue_steps.sum_orders(days, books)
     with long_reports.step(0.5, 1):
         stock, _ = roll_forward.sum_stocks(days, None, None)
     revenue, goods = key_figures.revenue_of(figures), stock.amounts

@@ -67,18 +67,22 @@ class _Period(NamedTuple):
         return self.has_location(location) and self.has_time(at)
 
 
-def sum_orders(books: MoneyBooks) -> dict[str, Decimal]:
-    """Return the `STEPS` and `NOTES`. It reads every order that was placed, paid, refunded or waiting on these days."""
-    days = books.days
+def sum_orders(days: DayRange, books: MoneyBooks) -> dict[str, Decimal]:
+    """Return the `STEPS` and `NOTES`. It reads every order that was placed, paid, refunded or waiting on these days.
+
+    The steps have the `days` of the sales report, and the notes those of the books. A change of time zone parts them.
+    """
     sums = dict.fromkeys((*STEPS, *NOTES), ZERO)
     if books.closings:
         sums["closed_months"] = revenue_of(books.total()) - revenue_of(journal.total(*days.bounds).at(days.location))
-    order_ids = {*_list_order_ids(days), *_list_waiting_ids(days)}
-    period = _Period(*days.bounds, days.location, books)
+    order_ids = {*chain.from_iterable(map(_list_order_ids, {days, books.days})), *_list_waiting_ids(books.days)}
+    of_steps = _Period(*days.bounds, days.location, books)
+    of_notes = _Period(*books.days.bounds, days.location, books)
     for done, some in enumerate(chunks.split(order_ids, sum_rows.MAX_KEYS)):
         long_reports.advance(done * sum_rows.MAX_KEYS / len(order_ids))
         for order in order_rows.find_many(some).values():
-            for name, amount in _list_amounts(order, period):
+            booked = bookings.of_order(order)
+            for name, amount in (*_list_steps(order, booked, of_steps), *_list_notes(order, booked, of_notes)):
                 sums[name] += amount
     return sums
 
@@ -126,28 +130,24 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
             return
 
 
-def _list_amounts(order: Order, period: _Period) -> Iterator[tuple[str, Decimal]]:
-    """Yield what an order adds to the steps and the notes, each amount with its name.
+def _list_steps(order: Order, booked: list[bookings.Booking], period: _Period) -> Iterator[tuple[str, Decimal]]:
+    """Yield what an order adds to the steps, each amount with its name.
 
-    An order that the sales report counts, and the journal has never booked, is taken off. The note `not_handed_over`
-    has what was paid and still waited at the period's end. `late_revenue` has the period's sales that came in after it.
+    An order that the sales report counts, and the journal has never booked, is taken off.
     """
     head = order.head
-    booked = bookings.of_order(order)
     sales = [booking for booking in booked if booking.kind == bookings.SALE]
     is_in_sales_report = period.has(order.location, head.created_at)
     if is_in_sales_report and key_figures.is_revenue(order) and not sales:
         revenue = head.order_total - sum(order.taxes.values()) - order.cards_sold
         step = "imported_sales" if order.terms.imported_number else "not_yet_paid"
         yield step, -revenue
-    if period.has_location(order.location) and any(sale.position.at < period.end for sale in sales):
-        yield "not_handed_over", _sum_waiting(order, period.end)
     for booking in booked:
         yield from _list_booking_amounts(order, booking, period)
 
 
 def _list_booking_amounts(order: Order, booking: bookings.Booking, period: _Period) -> Iterator[tuple[str, Decimal]]:
-    """Yield the step for a sale or a refund that only one of the two reports counts, and its `late_revenue`.
+    """Yield the step for a sale or a refund that only one of the two reports counts.
 
     | Only in | Because | Step of a sale | Step of a refund |
     |---|---|---|---|
@@ -171,8 +171,16 @@ def _list_booking_amounts(order: Order, booking: bookings.Booking, period: _Peri
         other_time = "placed_earlier" if is_sale else "refunds_of_earlier_sales"
         step = other_time if period.has_location(order.location) else "other_locations"
         yield step, revenue
-    if is_in_journal and is_sale and _came_in_after(order, booking, period):
-        yield "late_revenue", revenue
+
+
+def _list_notes(order: Order, booked: list[bookings.Booking], period: _Period) -> Iterator[tuple[str, Decimal]]:
+    """Yield what was paid and still waited at the period's end, and the period's sales that came in after it."""
+    sales = [booking for booking in booked if booking.kind == bookings.SALE]
+    if period.has_location(order.location) and any(sale.position.at < period.end for sale in sales):
+        yield "not_handed_over", _sum_waiting(order, period.end)
+    for sale in sales:
+        if period.has(sale.figures.location, sale.position.at) and _came_in_after(order, sale, period):
+            yield "late_revenue", revenue_of(sale.figures)
 
 
 def _came_in_after(order: Order, sale: bookings.Booking, period: _Period) -> bool:

@@ -9,8 +9,12 @@ from math import ceil
 from typing import TYPE_CHECKING
 
 from store_manager import clocks, money
+from store_manager.dao import month_closings as closing_rows
+from store_manager.dao.caches import StoreCache
+from store_manager.database import context
 from store_manager.models.locations import MAIN
 from store_manager.services.shop import locations, regions, set_up_days, shop
+from store_manager.services.valuation import calendars
 from store_manager.services.valuation.rules import FINE, NamedCost, to_cents
 from store_manager.settings import in_use
 
@@ -19,6 +23,18 @@ if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
 
     from store_manager.services.shop.values import Shop
+
+_last_read = StoreCache[dict["tzinfo", "tzinfo"]](dict)
+"""The main location's present time zone, with that of its books."""
+
+
+def _find_timezone(present: tzinfo, *, may_remember: bool) -> tzinfo:
+    if may_remember and (remembered := _last_read.value.get(present)):
+        return remembered
+    with context.statements(stats=None):  # the read serves the process, so it is no cost of this request
+        timezone = calendars.timezone_of(MAIN, present, closing_rows.list_valid())
+    _last_read.value = {present: timezone}
+    return timezone
 
 
 @dataclass(frozen=True)
@@ -31,9 +47,11 @@ class Basis:
 
     @classmethod
     def of(cls, settings: Shop | None = None) -> Basis:
-        """Return the basis of these settings, by default of those that this process has last read."""
+        """Return the basis of these settings and the valid closings, by default of those that were last read."""
+        may_remember = settings is None
         settings, process = settings or shop.current(), in_use.get()
-        timezone = locations.timezone_of(MAIN, regions.timezone_of(process))
+        present = locations.timezone_of(MAIN, regions.timezone_of(process))
+        timezone = _find_timezone(present, may_remember=may_remember)
         return cls(
             regions.currency_of(process), timezone, tuple(set_up_days.list_last_days(settings, timezone).items())
         )

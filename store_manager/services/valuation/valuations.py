@@ -31,6 +31,7 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.models.valuations import PRODUCT_SOURCE, Valuation
 from store_manager.services.indexes.sales_sums import SAFE_LEVELS
 from store_manager.services.requests import long_reports, outcomes
+from store_manager.services.shop import shop
 from store_manager.services.system import leases, upgrades
 from store_manager.services.valuation import packing, rules
 from store_manager.services.valuation.bases import Basis
@@ -227,7 +228,7 @@ class BackgroundValuations:
 
     def catch_up(self) -> None:
         """Value the products that nobody has valued today. It rests as long as it works."""
-        basis = Basis.of()
+        basis = Basis.of(shop.read())
         closing_id = next((one.closing_id for one in reversed(closing_rows.list_valid())), None)
         today = basis.day_of(clocks.now() - 2 * IN_FLIGHT)
         if self._done == (wanted := (today, closing_id, basis, upgrades.is_finished())):

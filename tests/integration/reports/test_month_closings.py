@@ -17,12 +17,13 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit.findings import GracePeriod, Severity
 from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.models import ClosedMoney, ClosedStock
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.money import bookings, journal
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastItem, PastSale
-from store_manager.services.reports import month_closings
+from store_manager.services.reports import month_closings, revenue_steps
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import restores
 from store_manager.services.upkeep import automatic_closings
@@ -42,6 +43,7 @@ pytestmark = pytest.mark.usefixtures("after_set_up")
 CLOSINGS = "/journal/closings"
 DECEMBER, JANUARY = "from=2019-12-01&to=2019-12-31", "from=2020-01-01&to=2020-01-31"
 FEBRUARY, WINTER = "from=2020-02-01&to=2020-02-29", "from=2019-12-01&to=2020-02-29"
+LAST_DAY = "from=2019-12-31&to=2019-12-31"
 NEW_YEARS_EVE = "2019-12-31T15:00:00Z"
 OF_THE_SALES_REPORT = ("sales_report_revenue", "closed_months")
 
@@ -102,8 +104,8 @@ def api(settings, database, travel):
         yield api
 
 
-def audit():
-    check = ClosedMoneyCheck(GracePeriod(timedelta(seconds=-1)))
+def audit(kind=ClosedMoneyCheck):
+    check = kind(GracePeriod(timedelta(seconds=-1)))
     return [(one.where, one.severity) for page in check.pages() for one in check.check_page(page.items)]
 
 
@@ -212,6 +214,47 @@ def test_a_branch_in_another_time_zone_closes_its_own_days(api, travel):
         assert api.sales(f"{WINTER}&per={per}", "west") == west
     assert [api.page(one)["revenue"] for one in (DECEMBER, JANUARY)] == ["400.00", "200.00"], "the chain counts in UTC"
     assert audit() == []
+
+
+@pytest.mark.parametrize("timezone", ["Asia/Tokyo", "America/Vancouver"])
+@pytest.mark.parametrize("location", ["main", "north"])
+def test_a_closed_month_keeps_its_days_in_another_time_zone(api, travel, location, timezone):
+    locations.create({"location": "north", "name": "North", "timezone": "Europe/Lisbon"})
+    for sold_at in ("2019-12-31T20:00:00Z", "2020-01-01T02:00:00Z"):
+        api.sell_lamp(location=location, sold_at=sold_at)
+    api.close("2019-12")
+    lamp = f"product_id={item(api.lamp, 1)['product_id']}&location={location}"
+
+    def read_december():
+        books = [api.read_all(days, scope) for days in (DECEMBER, LAST_DAY) for scope in (location, "all")]
+        steps = [{name: one[name] for name in one if name not in revenue_steps.STEPS} for one in books]
+        return steps, api.get(f"/stocks/reports/roll-forward/movements?{DECEMBER}&{lamp}")
+
+    closed = read_december()
+    locations.change(location, {"timezone": timezone})
+    assert read_december() == closed
+    for scope in (location, "all"):
+        for per, kind in (("day", "day"), ("document", "order")):
+            assert api.sales(f"{JANUARY}&per={per}", scope) == [("2020-01-01", kind, "100.00")]
+        assert pick(api.page(JANUARY, scope), "revenue cost_of_sales stock_corrections") == ("100.00", "5.00", "0.00")
+
+    go_to(travel, "02-02")
+    api.close("2020-01")
+    locations.change(location, {"timezone": "UTC"})
+    assert read_december() == closed
+    assert api.sales(f"{JANUARY}&per=document", location) == [("2020-01-01", "order", "100.00")]
+    assert api.sales(f"{FEBRUARY}&per=day", location) == []
+    assert audit() == []
+    assert audit(StockBooksCheck) == []
+
+
+def test_a_reopened_month_takes_the_present_time_zone(api):
+    api.sell_lamp(sold_at="2019-12-31T20:00:00Z")
+    closing = api.close("2019-12")
+    locations.change("main", {"timezone": "Asia/Tokyo"})
+    assert pick(api.page(DECEMBER), "revenue cost_of_sales") == ("500.00", "25.00")
+    api.reopen(closing)
+    assert pick(api.page(DECEMBER), "revenue cost_of_sales") == ("400.00", "20.00")
 
 
 def list_stored_closing_ids():
