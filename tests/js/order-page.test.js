@@ -2,26 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wishOf } from "../../store_manager/web/static/session/approval-wish.js";
 import { traceMethods } from "../../store_manager/web/static/shared/orders/swaps.js";
-import { repeatItems } from "../../store_manager/web/static/till/orders/repeat-items.js";
-
-test("ordering again keeps notes and open prices, but no serial number and no gift card", () => {
-  const catalogue = new Map(Object.entries({ phone: { asks_for_note: true }, repair: { open_price: true } }));
-  const line = (product_id, note, quantity = 1) => ({ product_id, note, quantity, unit_price: "5.00" });
-  const lines = [
-    line("pen", "For Zoé"),
-    line("phone", "WTU-1"),
-    line("repair"),
-    line("0000-00"),
-    line("ca4d0000-0000-0000-0000-000000000000"),
-    line("mug", null, 0),
-  ];
-  const items = repeatItems(lines, catalogue).map((one) => [one.product_id, one.note, one.unit_price]);
-  assert.deepEqual(items, [
-    ["pen", "For Zoé", undefined],
-    ["phone", undefined, undefined],
-    ["repair", undefined, "5.00"],
-  ]);
-});
 
 test("the customer's own methods are found through two swaps", async () => {
   const paid = (method, reference) => ({ kind: "PAYMENT", amount: "5.00", method, reference });

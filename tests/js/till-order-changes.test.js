@@ -10,7 +10,6 @@ import {
   setQuantity,
 } from "../../store_manager/web/static/till/basket/basket.js";
 import { parseDeposit } from "../../store_manager/web/static/till/basket/deposit.js";
-import { estimateFee, priceFee } from "../../store_manager/web/static/till/basket/fee-price.js";
 
 const NOW = new Date("2026-03-01T03:00:00Z");
 const SHOP = {
@@ -92,28 +91,6 @@ test("the discount of a line that was added to an order leaves with that line", 
   const grown = add(basketOf(BIKE, []), { product: { ...BIKE, product_id: "bell" } }, NOW);
   const lowered = setDiscount(grown, 1, { percent: "50", reason: "Late" });
   assert.deepEqual(setQuantity(lowered, 1, 0, NOW).discounts, []);
-});
-
-test("a fee gets the highest price whose total is not more than the shop keeps", () => {
-  const taxed = (percent, amount = "1.00", more = {}) => ({
-    taxes: [{ code: "TAX", percent, amount }],
-    prices_include_tax: false,
-    tax_exemption: null,
-    ...more,
-  });
-  const today = taxed("25");
-  // The order keeps its rate of 10 %, with which 0.95 costs 1.05, and 0.94 costs 1.03.
-  assert.deepEqual(priceFee(105n, taxed("10"), today), { unitPrice: 95n, total: 105n });
-  assert.deepEqual(priceFee(104n, taxed("10"), today), { unitPrice: 94n, total: 103n });
-  assert.deepEqual(priceFee(100n, { taxes: [] }, today), { unitPrice: 80n, total: 100n });
-  const exempt = taxed("10", "0.00", { prices_include_tax: true, tax_exemption: "School" });
-  assert.deepEqual(priceFee(100n, exempt, today), { unitPrice: 110n, total: 100n });
-});
-
-test("a fee is estimated by its product's taxes, or by the usual ones", () => {
-  const shop = { ...SHOP, tax_classes: [...SHOP.tax_classes, { name: "free", taxes: [] }] };
-  const totals = [{}, { tax_class: "free" }].map((product) => estimateFee(104n, { taxes: [] }, shop, product).total);
-  assert.deepEqual(totals, [103n, 104n]);
 });
 
 test("a deposit is an amount or a percentage, and at most the total", () => {

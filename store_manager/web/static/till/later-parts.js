@@ -2,6 +2,7 @@
 
 export { EquipmentView } from "./equipment/view.js";
 export { ExcessDepositDialog } from "./orders/excess-deposit.js";
+export { InterruptedStep } from "./orders/interrupted-step.js";
 export { UnfinishedSwap } from "./orders/swap-outcome.js";
 export { OrdersView } from "./orders/view.js";
 export { ShiftView } from "./shift/view.js";

@@ -16,12 +16,14 @@ import { later } from "./later.js";
 import { RefusedMails } from "./mail.js";
 import { OtherStore } from "./offline/other-store.js";
 import { sendAgain } from "./offline/sent-payments.js";
+import { listInterrupted } from "./offline/sent-steps.js";
 import { WaitingSales } from "./offline/waiting-sales.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
 
 const t = texts("counter");
+const InterruptedStep = later("InterruptedStep");
 const UnfinishedSwap = later("UnfinishedSwap");
 
 /** @param {Props} props */
@@ -150,6 +152,7 @@ export function Notices({ till }) {
     h(Waiting, { till }),
     !till.isLocked && [
       h(RefusedMails, { till }),
+      till.may("get_order") && listInterrupted().map((step) => h(InterruptedStep, { key: step.orderId, till, step })),
       till.may("place_order") && till.swaps.unfinished.map((swap) => h(UnfinishedSwap, { key: swap.id, till, swap })),
       [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
     ],

@@ -158,14 +158,16 @@ export function abandonCalls() {
  * @template {Method} M
  * @template {Path<M>} P
  * @param {M} method @param {P} path @param {Options<M, P>} [options]
+ * @param {(key: string) => void} [noteKey] Told the key before the call is sent.
  * @returns {Promise<Result<M, P>>}
  */
-export async function callOnce(method, path, options = {}) {
+export async function callOnce(method, path, options = {}, noteKey = () => {}) {
   const request = JSON.stringify([method, path, { ...options, summary: undefined }]);
   const earlier = unansweredCalls.get(request);
   const key = earlier?.key ?? newKey();
   const isAbandoned = earlier !== undefined && (earlier.isAbandoned || Date.now() - earlier.sentAt > RETRY_WITHIN_MS);
   unansweredCalls.set(request, { key, sentAt: Date.now(), isAbandoned });
+  noteKey(key);
   const result = await call(method, path, { ...options, key }).catch((error) => {
     // A refused caller learns nothing about the earlier attempt.
     const isSettled = error instanceof Refused && !(earlier && [401, 403].includes(error.status));
@@ -176,7 +178,7 @@ export async function callOnce(method, path, options = {}) {
   });
   unansweredCalls.delete(request);
   const isAnother = isAbandoned && replays.has(result) && (await hooks.bookAgain());
-  return isAnother ? callOnce(method, path, options) : result;
+  return isAnother ? callOnce(method, path, options, noteKey) : result;
 }
 
 /**

@@ -12,6 +12,7 @@ import { may, shop } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { addressFields, countryField } from "../invoices.js";
 import { listAddressLines, pickAddress } from "./address-lines.js";
+import { allows } from "./allowed.js";
 import { printOrder } from "./printing.js";
 import { isOpen } from "./readiness.js";
 
@@ -59,7 +60,7 @@ export function AddressDialog({ address, onSave, onClose }) {
 }
 
 /** Return an order's address, or null if a restore has lost it. @param {string} order_id */
-export const readAddress = (order_id) =>
+const readAddress = (order_id) =>
   call("GET", "/orders/{order_id}/address", { path: { order_id }, quiet: true }).then(pickAddress, (error) =>
     error instanceof Refused && error.code === "NOT_FOUND" ? null : Promise.reject(error),
   );
@@ -89,7 +90,7 @@ export function OrderAddress({ order, onChanged }) {
   const stored = useLoad(async () => (isShown ? readAddress(order_id) : null), [order_id, target.version]);
   const [edited, setEdited] = useState(/** @type {Address | null} */ (null));
   const isOwn = worksAt(order.location);
-  const mayChange = isOwn && isOpen(order) && may("set_address");
+  const mayChange = isOwn && allows(order, "SET_ADDRESS") && may("set_address");
 
   /** @param {Promise<unknown>} request */
   async function finish(request) {

@@ -9,10 +9,10 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { describeCustomer, useCustomerSearch } from "../customer-search.js";
 import { KeepAddress } from "./address.js";
+import { allows } from "./allowed.js";
 import { CustomerName, nameUnits, orderTitle } from "./labels.js";
 import { changedNotes, MAX_ITEM_NOTE_LENGTH, MAX_LINE_NOTE_LENGTH, noteName } from "./line-notes.js";
 import { joinPickup, splitPickup } from "./pickup.js";
-import { isOpen } from "./readiness.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { User } from "../customer-form.js" */
@@ -35,15 +35,14 @@ export const targetOf = (order) => ({ path: { order_id: order.order_id }, versio
  * @param {Order} order @param {boolean} mayChangePaidCustomer
  */
 export function listCorrections(order, mayChangePaidCustomer) {
-  const { status, lines, returns, entries, user_id } = order;
-  const mayChange = may("change_order") && status !== "PENDING";
-  const takesCustomer = (isOpen(order) || status === "FULFILLED") && returns.length === 0;
+  const { lines, entries, user_id } = order;
+  const mayChange = may("change_order") && allows(order, "CHANGE_NOTES");
   const mayChangeCustomer = may("list_users") && (entries.length > 0 ? mayChangePaidCustomer : mayChange);
   /** @type {(CorrectionName | false)[]} */
   const names = [
-    mayChange && (isOpen(order) ? "notes" : "references"),
+    mayChange && (allows(order, "SET_PICKUP") ? "notes" : "references"),
     mayChange && lines.length > 0 && "line_notes",
-    takesCustomer && mayChangeCustomer && (user_id ? "other_customer" : "customer"),
+    allows(order, "SET_CUSTOMER") && mayChangeCustomer && (user_id ? "other_customer" : "customer"),
   ];
   return names.filter((name) => name !== false);
 }
@@ -76,14 +75,14 @@ function Notes({ order, finish, onCancel }) {
     const body = {
       note,
       reference: reference === order.reference ? undefined : reference,
-      pickup_at: isOpen(order) ? joinPickup({ day, time }, order.location) || null : undefined,
+      pickup_at: allows(order, "SET_PICKUP") ? joinPickup({ day, time }, order.location) || null : undefined,
     };
     return finish(call("PATCH", "/orders/{order_id}", { ...targetOf(order), body }), t("saved"));
   }
   return h(
     Form,
     { form, submit: ui("save"), onSubmit, onCancel },
-    isOpen(order) &&
+    allows(order, "SET_PICKUP") &&
       h(
         "div",
         { class: "pickup-fields" },

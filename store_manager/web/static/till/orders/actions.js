@@ -1,16 +1,16 @@
-// What an order's status and the caller's role allow, and which of it is the next step.
+// The buttons for an order's actions that this caller may use here, and which of them is the next step.
 
+import { allows } from "../../shared/orders/allowed.js";
 import { listCorrections } from "../../shared/orders/corrections.js";
-import { isSale, places } from "../../shared/orders/labels.js";
+import { isSale } from "../../shared/orders/labels.js";
 import { printOrder, printReceipt } from "../../shared/orders/printing.js";
-import { inUnits, refundable, unitsToReturn } from "../../shared/orders/refunds.js";
+import { isOpen } from "../../shared/orders/readiness.js";
 import { versionOf } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
 import { worksAt } from "../../ui/locations.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { orderAgain } from "./repeat.js";
-import { correctableEntries } from "./steps.js";
 
 /**
  * @import { Order } from "../../shared/orders/refunds.js"
@@ -30,36 +30,35 @@ export function listActions(till, order, begin) {
   const { order_id, status, lines, entries } = order;
   const isHere = order.location === till.location;
   const isOwn = worksAt(order.location);
-  const isUnpaid = status === "CONFIRMED";
-  const isOpen = isOwn && (isUnpaid || status === "PAID");
-  const isSold = status === "PAID" || isSale(order);
-  const isOver = isSale(order) || status === "CANCELLED";
-  const hasGoodsOut = lines.some((line) => unitsToReturn(inUnits(line)) > 0);
-  const hasMoneyLeft = isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n;
-  const hasReceipt = isSold && lines.length > 0 && entries.length > 0;
-  const mayRepeat = may("repeat_order") && may("quote_order") && may("place_order");
+  const hasReceipt = (status === "PAID" || isSale(order)) && lines.length > 0 && entries.length > 0;
   const copy = entries.some((entry) => entry.till); // a till has offered the original
   /** @param {Step} name */
   const step = (name) => ({ name, label: t(`step_${name}`, { due: money(order.due) }), run: () => begin(name) });
   /** @param {string} name @param {() => unknown} run */
   const action = (name, run) => ({ name, label: t(name), run });
   const actions = [
-    isUnpaid && may("pay_order") && step("pay"),
-    status === "PAID" && isHere && may("fulfil_order") && step("hand_over"),
-    hasGoodsOut && till.mayAsk("return_items") && step("return"),
-    hasGoodsOut && till.mayAsk("exchange_items") && step("exchange"),
-    status === "PAID" && isHere && may("place_order") && till.mayAsk("give_up_items") && step("swap"),
-    isUnpaid && isHere && may("change_items") && action("change_items", () => till.changeOrder(order)),
-    isUnpaid && may("print_order") && action("print_order", () => printOrder(order_id, versionOf(order))),
-    status === "PAID" &&
+    allows(order, "PAY") && may("pay_order") && step("pay"),
+    allows(order, "HAND_OVER") && isHere && may("fulfil_order") && step("hand_over"),
+    allows(order, "RETURN") && till.mayAsk("return_items") && step("return"),
+    allows(order, "RETURN") && till.mayAsk("exchange_items") && step("exchange"),
+    allows(order, "CANCEL_UNITS") && isHere && may("place_order") && till.mayAsk("give_up_items") && step("swap"),
+    allows(order, "CHANGE_ITEMS") &&
+      isHere &&
+      may("change_items") &&
+      action("change_items", () => till.changeOrder(order)),
+    isOpen(order) &&
       may("print_order") &&
-      action("print_packing_slip", () => printOrder(order_id, versionOf(order))),
+      action(status === "PAID" ? "print_packing_slip" : "print_order", () => printOrder(order_id, versionOf(order))),
     hasReceipt && may("print_receipt") && action("print_receipt", () => printReceipt(order_id, undefined, { copy })),
     ...(isOwn ? listCorrections(order, till.mayAsk("set_customer")).map(step) : []),
-    hasMoneyLeft && till.mayAsk("return_items") && step("refund"),
-    isOwn && correctableEntries(order).length > 0 && till.mayAsk("correct_payment") && step("correct"),
-    isOver && isHere && lines.length > 0 && mayRepeat && action("repeat", () => orderAgain(till, order)),
-    isOpen && till.mayAsk("give_up_items") && step("cancel"),
+    allows(order, "REFUND") && till.mayAsk("return_items") && step("refund"),
+    allows(order, "CORRECT_PAYMENT") && isOwn && till.mayAsk("correct_payment") && step("correct"),
+    allows(order, "REPEAT") &&
+      !isOpen(order) &&
+      isHere &&
+      may("repeat_order") &&
+      action("repeat", () => orderAgain(order)),
+    allows(order, "CANCEL") && isOwn && till.mayAsk("give_up_items") && step("cancel"),
   ];
   return actions.filter((one) => one !== false);
 }

@@ -1,7 +1,7 @@
 // Asks before a change of the items that the deposit pays in full, and refunds what is left of the deposit.
 
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
-import { decimalOf, figures, unitsOf } from "../../shared/orders/labels.js";
+import { figures, unitsOf } from "../../shared/orders/labels.js";
 import { excessDepositRefunds } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
@@ -9,13 +9,13 @@ import { explain, Mistake } from "../../ui/errors.js";
 import { Form, useForm } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { sendItems } from "../checkout.js";
 import { carryOutcome, outcomeOf } from "./outcome.js";
+import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
-import { usePayback } from "./steps.js";
 
 /** @import { Order } from "../../shared/orders/refunds.js" */
 /** @typedef {{ till: import("../till.js").Till, changed: import("../basket/basket.js").ChangedOrder, total: string, onClose: () => void }} Props */
@@ -36,21 +36,22 @@ export function ExcessDepositDialog(props) {
 /** @param {Props & { order: Order }} props */
 function ExcessForm({ till, changed, order, onClose, ...first }) {
   const form = useForm({ method: "" });
-  const [total, setTotal] = useState(first.total);
-  const excess = unitsOf(order.paid) - unitsOf(total);
-  const refund = excess > 0n ? excess : 0n;
-  const payback = usePayback(order, { refund }, form.values.method);
+  const { expected_total: _shown, ...basket } = till.cart.request();
+  const preview = usePreview(order, "changes", { ...basket, method: form.values.method || undefined });
+  const total = preview.figures?.total ?? first.total;
+  const hasRefund = unitsOf(order.paid) > unitsOf(total);
 
   /** @param {import("../../ui/form.js").Values} values */
   async function onSubmit({ method }) {
-    const payout = { expected_total: total, refund: decimalOf(refund), method: method || undefined, till: till.code };
+    const planned = await preview.settle();
+    const payout = { expected_total: total, refund: planned?.refund, method: method || undefined, till: till.code };
     try {
       const saving = () =>
         sendItems(till, changed, ({ body, summary, ...target }) =>
           callOnce("POST", "/orders/{order_id}/changes", {
             ...target,
             body: { ...body, ...payout },
-            summary: [...summary, ...payback.sentences],
+            summary: [...summary, ...describePayback(planned)],
           }),
         );
       showSaved(await till.cart.hold(saving));
@@ -62,7 +63,7 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
       if (!(error instanceof Refused && error.code === "TOTAL_CHANGED")) {
         throw error;
       }
-      setTotal(String(error.problem.total));
+      await preview.reload();
       throw new Mistake(t("excess_other_total"));
     }
   }
@@ -82,16 +83,16 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
     Form,
     {
       form,
-      submit: t(refund ? "save_and_refund" : "save_as_paid"),
+      submit: t(hasRefund ? "save_and_refund" : "save_as_paid"),
       onSubmit,
       onCancel: onClose,
-      summary: payback.notice,
+      summary: preview.notice,
     },
     h("p", { tabIndex: -1, autofocus: true, class: "lead" }, t("excess_text")),
     figures([
       [t("deposit_so_far"), money(order.paid)],
       [t("new_total"), money(total), true],
     ]),
-    refund > 0n && h(RefundMethod, { order, form }),
+    hasRefund && h(RefundMethod, { order, form }),
   );
 }

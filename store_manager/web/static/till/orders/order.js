@@ -9,7 +9,7 @@ import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, locationMark, orderTitle, statusMark, unitsOf } from "../../shared/orders/labels.js";
 import { isReady } from "../../shared/orders/readiness.js";
 import { excessDepositRefunds } from "../../shared/orders/refunds.js";
-import { call, newKey, Refused } from "../../ui/api.js";
+import { call, newKey, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -23,12 +23,12 @@ import { paymentOf } from "../basket/tenders.js";
 import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { useLastKnown } from "../offline/known-views.js";
+import { awaitStep, noteSeen, noteStep } from "../offline/sent-steps.js";
 import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { isQuoteNumber } from "../scan/codes.js";
 import { useScanField } from "../scan/scan-field.js";
 import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
-import { previewFee } from "./fee.js";
 import { Exchange } from "./goods.js";
 import { KnownOrderPage } from "./last-known.js";
 import { drawOutcome, outcomeOf, takeOutcome } from "./outcome.js";
@@ -60,6 +60,7 @@ export function OrderPage({ till, id, deposit }) {
   const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id: id } }), [id]);
   const showsLastKnown = useLastKnown(till, load);
   useEffect(() => void (load.data && till.lastKnown.noteOrder(load.data)), [load.data]);
+  useEffect(() => void (load.data && noteSeen(id)), [load.data]);
   // A payment without a response may be booked while the order shows.
   const awaitsResponse = till.partPayments.unfinished.some((one) => one.id === id && one.sent);
   useEffect(() => void (load.data && !awaitsResponse && load.reload()), [awaitsResponse]);
@@ -85,8 +86,12 @@ export function OrderPage({ till, id, deposit }) {
 
   /** @param {Order} order @param {Promise<Order>} request @param {string} sentence */
   async function finish(order, request, sentence) {
+    if (step === "return" || step === "refund" || step === "cancel") {
+      const before = { entries: order.entries.length, returns: order.returns.length, ends: step === "cancel" };
+      noteStep(id, { orderId: id, number: order.number, at: serverNow(), label: t(`step_${step}`), before });
+    }
     try {
-      const changed = await request;
+      const changed = await awaitStep(id, request);
       openDrawerFor(changed.entries.slice(order.entries.length));
       await end(outcomeOf(sentence, changed, order.entries.length));
     } catch (error) {
@@ -180,7 +185,7 @@ export function OrderPage({ till, id, deposit }) {
       ),
       actions.some(({ name }) => name === "change_items") && drawWayToPart(order),
     ];
-    const props = { order, onCancel, finish: finish.bind(null, order), previewFee: previewFee.bind(null, till, order) };
+    const props = { order, onCancel, finish: finish.bind(null, order) };
     return [
       h(
         PaneHead,

@@ -1,15 +1,14 @@
-// "Order again": shows what the same goods cost today, and then places the order with its notes.
+// "Order again": shows what the same goods cost today, and then places the order.
 
-import { readAddress } from "../../shared/orders/address.js";
 import { figures, nameUnits } from "../../shared/orders/labels.js";
-import { call, callOnce } from "../../ui/api.js";
+import { call, callOnce, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
-import { Mistake } from "../../ui/errors.js";
 import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { repeatItems } from "./repeat-items.js";
+import { awaitStep, noteStep } from "../offline/sent-steps.js";
+import { numberOfSlip } from "../offline/slip-numbers.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
@@ -33,24 +32,20 @@ const drawReview = (order, quote) =>
     ]),
   );
 
-/** @param {import("../till.js").Till} till @param {Order} order */
-export async function orderAgain(till, order) {
-  const items = repeatItems(order.lines, till.copy.catalogue);
-  if (items.length === 0) {
-    throw new Mistake(t("repeat_lacks_goods"));
-  }
-  const address = order.has_address ? await readAddress(order.order_id) : undefined;
-  if (address === null) {
-    throw new Mistake(t("repeat_lacks_address"));
-  }
-  const { user_id, location, note } = order;
-  // The first order may be older than the shop's promotions, such as its trade prices.
-  const apply_promotions = order.apply_promotions || till.promotions.all.length > 0;
-  const basket = { items, user_id: user_id ?? undefined, location, apply_promotions };
-  const quote = await call("POST", "/orders/quote", { body: basket });
+/** @param {Order} order */
+export async function orderAgain(order) {
+  const { order_id, number } = order;
+  const quote = await call("POST", "/orders/{order_id}/repeat/preview", { path: { order_id }, body: {} });
   const question = { title: t("title_repeat"), text: t("repeat_text"), content: drawReview(order, quote) };
-  if (await confirm({ ...question, action: t("repeat_now") })) {
-    const body = { ...basket, note: note ?? undefined, address, expected_total: quote.total };
-    go("orders", (await callOnce("POST", "/orders", { body })).order_id);
+  if (!(await confirm({ ...question, action: t("repeat_now") }))) {
+    return;
   }
+  /** @param {string} key */
+  function note(key) {
+    const newNumber = numberOfSlip(`/orders/${order_id}/repeat`, key);
+    noteStep(order_id, { orderId: order_id, number, at: serverNow(), label: t("repeat"), newNumber });
+  }
+  const request = { path: { order_id }, body: { expected_total: quote.total } };
+  const placed = await awaitStep(order_id, callOnce("POST", "/orders/{order_id}/repeat", request, note));
+  go("orders", placed.order_id);
 }

@@ -2,6 +2,7 @@
 
 import { findAccount } from "../../shared/accounts.js";
 import { sum } from "../../shared/amounts.js";
+import { allows } from "../../shared/orders/allowed.js";
 import { NoteField, targetOf } from "../../shared/orders/corrections.js";
 import {
   decimalOf,
@@ -19,8 +20,6 @@ import { findRepeatedNote, noteNames, splitByNote } from "../../shared/orders/li
 import {
   correctedEntries,
   redirect,
-  refundable,
-  refundFor,
   splitByMethod,
   unitsToHandOver,
   unitsToReturn,
@@ -36,7 +35,7 @@ import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { keepFee, planFee } from "./fee.js";
+import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
 import { keptForPoints } from "./spent-points.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
@@ -49,7 +48,6 @@ import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPac
  * @property {string | undefined} till
  * @property {string | undefined} location Where goods come back.
  * @property {(line: Units["line"]) => boolean} asksForNote
- * @property {(most: bigint) => bigint} previewFee
  * @property {(request: Promise<Order>, outcome: string) => Promise<void>} finish Awaits the change, and shows `outcome`.
  * @property {() => void} onCancel
  */
@@ -170,15 +168,16 @@ export function Return({ order, till, location, finish, onCancel }) {
   const form = useForm({ restock: true, method: "" });
   const opened = withOpenPacks(order, form.values);
   const chosen = chosenUnits(opened, form.values, unitsToReturn);
-  const payback = usePayback(order, { refund: refundFor(order, chosen, places()), chosen }, form.values.method);
+  const asked = { items: chosen.map(namedLine), method: form.values.method || undefined };
+  const preview = usePreview(order, "returns", chosen.length > 0 ? asked : null);
   /** @param {Values} values */
-  function onSubmit({ restock, method, note, ...values }) {
+  async function onSubmit({ restock, method, note, ...values }) {
     const items = chosenUnits(opened, values, unitsToReturn).map((units) => ({ ...namedLine(units), restock }));
     if (items.length === 0) {
       throw new Mistake(t("no_units"));
     }
     const body = { items, note, till, location, method: method ?? undefined };
-    const summary = summaryOf(order, chosen, payback.sentences);
+    const summary = summaryOf(order, chosen, describePayback(await preview.settle()));
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("returned"));
   }
   return h(
@@ -189,7 +188,7 @@ export function Return({ order, till, location, finish, onCancel }) {
       onSubmit,
       onCancel,
       contents: contentsOf(chosen),
-      summary: payback.notice,
+      summary: preview.notice,
     },
     h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true }),
     h(RestockField, { form }),
@@ -198,23 +197,31 @@ export function Return({ order, till, location, finish, onCancel }) {
   );
 }
 
+/** Return a typed amount that is more than 0 and within a limit. @param {string | undefined} text @param {string} most */
+function readAmount(text, most) {
+  const amount = parseMoney(text ?? "");
+  return amount && unitsOf(amount) > 0n && unitsOf(amount) <= unitsOf(most) ? amount : undefined;
+}
+
 /** Pays money back while the customer keeps the goods. @param {StepProps} props */
 export function Refund({ order, till, location, finish, onCancel }) {
   const form = useForm({ method: "" });
-  const most = refundable(order, places());
-  const typed = parseMoney(form.values.refund ?? "");
-  const refund = typed ? unitsOf(typed) : 0n;
-  const payback = usePayback(order, { refund: refund <= most ? refund : 0n }, form.values.method);
+  const typed = readAmount(form.values.refund, order.refundable);
+  const preview = usePreview(
+    order,
+    "returns",
+    typed ? { refund: typed, method: form.values.method || undefined } : null,
+  );
   /** @param {Values} values */
-  function onSubmit({ refund, method, note }) {
+  async function onSubmit({ refund, method, note }) {
     const body = { refund, note, till, location, method: method ?? undefined };
-    const summary = summaryOf(order, [], payback.sentences);
+    const summary = summaryOf(order, [], describePayback(await preview.settle()));
     return finish(callOnce("POST", "/orders/{order_id}/returns", { ...targetOf(order), body, summary }), t("refunded"));
   }
-  const limits = { min: decimalOf(1n), max: decimalOf(most), hint: t("at_most", { amount: moneyOf(most) }) };
+  const limits = { min: decimalOf(1n), max: order.refundable, hint: t("at_most", { amount: money(order.refundable) }) };
   return h(
     Form,
-    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: payback.notice },
+    { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: preview.notice },
     h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
     h(RefundMethod, { order, form }),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
@@ -222,40 +229,41 @@ export function Refund({ order, till, location, finish, onCancel }) {
 }
 
 /** Cancels what was not handed over. Of a paid order, some units may stay. Of a deposit, a fee may stay. @param {StepProps} props */
-export function Cancellation({ order, till, previewFee, finish, onCancel }) {
+export function Cancellation({ order, till, finish, onCancel }) {
   const form = useForm({ ...typedUnits(order, unitsToHandOver), method: "" });
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
   const isAll = order.lines.every(
     (line) => (chosen.find((one) => one.line === line)?.quantity ?? 0) === unitsToHandOver(line),
   );
   const isWhole = isAll && order.lines.every((line) => !line.handed_over);
-  const hasDeposit = order.status === "CONFIRMED" && Number(order.paid) > 0;
-  const typedFee = unitsOf(parseMoney(form.values.fee ?? "") ?? "0");
-  const [corrected, setCorrected] = useState({ typedFee: 0n, fee: 0n });
-  const fee = typedFee === corrected.typedFee ? corrected.fee : previewFee(typedFee);
-  const held = unitsOf(order.paid) - unitsOf(order.paid_back);
-  const refund = isWhole ? held - fee : refundFor(order, chosen, places());
-  const payback = usePayback(order, { refund, chosen }, form.values.method);
-  /** @param {string | undefined} method */
-  async function cancelWithFee(method) {
-    const planned = await planFee(order, typedFee);
-    if (planned.total !== fee) {
-      setCorrected({ typedFee, fee: planned.total });
-      throw new Mistake(t("fee_lowered", { fee: moneyOf(planned.total) }));
-    }
-    const summary = summaryOf(order, chosen, [t("fee_of", { fee: moneyOf(fee) }), ...payback.sentences]);
-    return finish(keepFee(order, planned, { till, method }, summary), t("fee_kept", { fee: moneyOf(fee) }));
+  const fee = readAmount(form.values.fee, order.paid);
+  const asked = { items: isAll ? undefined : chosen.map(namedLine), fee, method: form.values.method || undefined };
+  const preview = usePreview(order, "cancellations", chosen.length > 0 && Number(order.paid) > 0 ? asked : null);
+  const nearestFee = preview.figures?.total;
+  const isLowered = fee && nearestFee && !preview.isLoading && unitsOf(nearestFee) < unitsOf(fee);
+  /** @param {import("./preview.js").Preview} figures @param {string} typedFee */
+  function cancelWithFee(figures, typedFee) {
+    const body = { ...asked, fee: figures?.total ?? typedFee, till };
+    const summary = summaryOf(order, chosen, [t("fee_of", { fee: money(body.fee) }), ...describePayback(figures)]);
+    const request = callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body, summary });
+    return finish(request, t("fee_kept", { fee: money(body.fee) })).catch(async (error) => {
+      if (!(error instanceof Refused && error.code === "TOTAL_CHANGED")) {
+        throw error;
+      }
+      await preview.reload();
+      throw new Mistake(t("fee_lowered", { fee: money(String(error.problem.total)) }));
+    });
   }
-  /** @param {Values} values */
-  function onSubmit({ method }) {
+  async function onSubmit() {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
     }
-    if (typedFee > 0n) {
-      return cancelWithFee(method || undefined);
+    const figures = await preview.settle();
+    if (fee) {
+      return cancelWithFee(figures, fee);
     }
-    const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
-    const summary = summaryOf(order, chosen, payback.sentences);
+    const body = { ...asked, till };
+    const summary = summaryOf(order, chosen, describePayback(figures));
     // DELETE needs no approval for one's own order without a payment.
     const request =
       order.entries.length === 0 && isWhole && !may("give_up_items")
@@ -273,17 +281,17 @@ export function Cancellation({ order, till, previewFee, finish, onCancel }) {
       onSubmit,
       onCancel,
       contents: contentsOf(chosen),
-      summary: payback.notice,
+      summary: preview.notice,
     },
     h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("cancel_warning")),
-    order.status === "PAID" && h(UnitFields, { order, form, available: unitsToHandOver }),
-    hasDeposit &&
+    allows(order, "CANCEL_UNITS") && h(UnitFields, { order, form, available: unitsToHandOver }),
+    allows(order, "CANCEL_WITH_FEE") &&
       h(Field, {
         name: "fee",
         label: t("fee"),
         kind: "money",
         max: order.paid,
-        hint: fee < typedFee ? t("fee_nearest", { fee: moneyOf(fee) }) : t("fee_hint", { paid: money(order.paid) }),
+        hint: isLowered ? t("fee_nearest", { fee: money(nearestFee) }) : t("fee_hint", { paid: money(order.paid) }),
       }),
     Number(order.paid) > 0 && h(RefundMethod, { order, form }),
   );
@@ -291,17 +299,9 @@ export function Cancellation({ order, till, previewFee, finish, onCancel }) {
 
 const ACCOUNT = "STORE_ACCOUNT";
 
-/** Return the payments and refunds whose method can be corrected. Of those that changed a card, only an account's. @param {Order} order */
-export function correctableEntries(order) {
-  const entries = correctedEntries(order);
-  const onAccount = entries.filter((one) => one.changes_card && one.method === ACCOUNT);
-  const mayLeave = onAccount.filter(({ payment }) => !onAccount.some((one) => one.number === payment));
-  return entries.filter((entry) => !entry.changes_card || mayLeave.includes(entry));
-}
-
 /** @param {StepProps} props */
 export function Correction({ order, finish, onCancel }) {
-  const entries = correctableEntries(order);
+  const entries = correctedEntries(order).filter(({ number }) => order.correctable_entries.includes(number));
   const [first] = entries;
   const { data: account } = useLoad(() => findAccount(order.user_id), []);
   /** @param {typeof first} entry */

@@ -1,0 +1,83 @@
+"""The tab is closed while a step of an order has no response. The step is whole or absent, and the till says which."""
+
+import pytest
+
+ARRIVES = pytest.mark.parametrize("arrives", [True, False], ids=["recorded", "lost"])
+
+
+def open_order(page, order):
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.see(order["number"])
+
+
+def send_and_close(page, site, button, path, *, arrives):
+    """Press a button whose request or response is lost. Then leave the page, and open the till anew."""
+    if arrives:
+        site.line.is_cut_by = path
+    else:
+        site.line.is_cut = True
+    page.click(button)
+    page.wait(lambda: page.driver.find_elements("css selector", ".notice.bad, .failure"), "the missing response")
+    page.driver.get("about:blank")
+    site.line.mend()
+    page.open("/counter")
+
+
+@ARRIVES
+def test_a_fee_ends_the_order_or_leaves_it_as_it_was(page, site, seller, arrives):
+    bike = site.product(price="100.00")
+    order = seller.place(bike, 1, {"method": "CARD", "amount": "30.00"})
+    open_order(page, order)
+    page.click("More")
+    page.click("Cancel the order")
+    page.fill("Fee to keep", "11.50")
+    page.see("To refund: $18.50 (Card)")
+
+    send_and_close(page, site, "Yes, cancel the order", f"/orders/{order['order_id']}/cancellations", arrives=arrives)
+
+    page.see(f"closed during “Cancel the order” of {order['number']}")
+    page.see("It was recorded. Refund $18.50 (Card)." if arrives else "It was not recorded.")
+    stored = seller.read(order)
+    figures = [stored["status"], stored["lines"][0]["sku"], stored["paid_back"]]
+    assert figures == (["FULFILLED", "CANCELLATION-FEE", "18.50"] if arrives else ["CONFIRMED", bike["sku"], "0.00"])
+    assert site.get(f"/stocks/{bike['product_id']}")["reserved"] == (0 if arrives else 1)
+
+
+@ARRIVES
+def test_order_again_places_one_order_or_none(page, site, seller, arrives):
+    tea = site.product()
+    sale = seller.sell(tea)
+    open_order(page, sale)
+    page.click("More")
+    page.click("Order again")
+    page.see("Former total")
+
+    send_and_close(page, site, "Save the order", f"/orders/{sale['order_id']}/repeat", arrives=arrives)
+
+    page.see("“Order again”", "It was recorded. The new order is" if arrives else "It was not recorded.")
+    assert site.get(f"/stocks/{tea['product_id']}")["reserved"] == (1 if arrives else 0)
+    page.click("Open the order")
+    page.see("Take payment of" if arrives else "Return items")
+
+
+@ARRIVES
+def test_a_return_has_its_refund_and_its_units_or_neither(page, site, seller, arrives):
+    tea = site.product(price="10.00")
+    sale = seller.sell(tea)
+    on_hand = seller.on_hand(tea)
+    open_order(page, sale)
+    page.click("Return items")
+    page.click("All")
+    page.see("To refund: $11.50 (Cash)")
+
+    send_and_close(page, site, "Save the return", f"/orders/{sale['order_id']}/returns", arrives=arrives)
+
+    page.see("“Return items”", "It was recorded. Give back $11.50 in cash." if arrives else "It was not recorded.")
+    assert (seller.read(sale)["paid_back"], seller.on_hand(tea)) == (
+        ("11.50", on_hand + 1) if arrives else ("0.00", on_hand)
+    )
+    page.check("till-interrupted-step")
+    page.click("Close")
+    page.reload()
+    page.wait(lambda: page.driver.find_element("id", "code"), "the scan field")
+    page.see_no("The till was closed")
