@@ -112,7 +112,7 @@ def take_some_back(page, finger, cheese):
     finger.tap("Return items")
     finger.tap(cheese["name"], "input")
     finger.key_in(".1")
-    page.see("To refund: $3.31 (Cash)")
+    page.see("To refund: $3.30 (Cash)")
     check(page, "return")
     finger.tap("Save the return")
     approve(finger, is_checked=True)

@@ -73,7 +73,7 @@ def set_customer(
         _require_possible(order, replaces)
         user = _get_active(user_id) if user_id else None
         if replaces:
-            _require_nothing_personal(order, user)
+            _require_same_exemptions(order, user)
         if order.entries:
             rights.after_payment()
         if replaces and _has_special_prices(order):
@@ -131,21 +131,41 @@ def _choose_address(order: Order, *, keep_address: bool | None) -> UUID | None:
     return None if keep_address is False else order.head.address_id
 
 
-def _require_possible(order: Order, replaces: UUID | None) -> None:
-    """Raise `OrderStateConflict` that says why no customer can be set, and what to do instead."""
+def require_changeable(order: Order) -> None:
+    """Raise `OrderStateConflict` if the order itself rules out another customer. It reads nothing."""
     head = order.head
     if head.status not in SALE_STATUSES:
         message = f"The order is {head.status}, so its customer can't be set. Use POST /orders/{{order_id}}/repeat."
-    elif head.user_id and not replaces:
+    elif order.returns:
+        message = f"The order has a refund, so its customer can't change. {_SELL_AGAIN}"
+    elif len(order.customer_changes) >= MAX_CHANGES:
+        message = f"The customer of this order was changed too often. {_SELL_AGAIN}"
+    elif _has_used_balances(order):
+        message = f"The order has used the points, the store credit or the account of its customer. {_SELL_AGAIN}"
+    else:
+        return
+    raise OrderStateConflict(message, order_status=head.status)
+
+
+def _has_used_balances(order: Order) -> bool:
+    owner_id = order.head.user_id
+    used = {entry.card_id for entry in order.entries if entry.card_id}
+    if owner_id is None or not used:
+        return False
+    balances = {gift_cards.credit_id(owner_id), PointsBalance.id_for(owner_id), CustomerAccount.id_for(owner_id)}
+    return not used.isdisjoint(balances)
+
+
+def _require_possible(order: Order, replaces: UUID | None) -> None:
+    """Raise `OrderStateConflict` that says why no customer can be set, and what to do instead."""
+    require_changeable(order)
+    head = order.head
+    if head.user_id and not replaces:
         message = "The order has another customer. Name that one in `replaces` of PUT /orders/{order_id}/customer."
     elif head.user_id != replaces:
         message = "The order does not have the customer in `replaces`. Read its `user_id` with GET /orders/{order_id}."
-    elif order.returns:
-        message = f"The order has a refund, so its customer can't change. {_SELL_AGAIN}"
     elif invoices.standing(head.order_id, serial=True):
         message = "The order has an invoice. First cancel that with POST /invoices/{number}/cancellation."
-    elif len(order.customer_changes) >= MAX_CHANGES:
-        message = f"The customer of this order was changed too often. {_SELL_AGAIN}"
     else:
         return
     raise OrderStateConflict(message, order_status=head.status)
@@ -170,17 +190,11 @@ def _get_active(user_id: UUID) -> User:
     return user
 
 
-def _require_nothing_personal(order: Order, successor: User | None) -> None:
-    """Raise `OrderStateConflict` if an order has used its customer's balances, or an exemption that another lacks."""
-    owner_id = order.head.user_id
-    balances = {gift_cards.credit_id(owner_id), PointsBalance.id_for(owner_id), CustomerAccount.id_for(owner_id)}
-    if any(entry.card_id in balances for entry in order.entries):
-        obstacle = "The order has used the points, the store credit or the account of its customer."
-    elif not set(order.terms.exempt_from) <= set(_read_settings(order).exemptions(successor)):
-        obstacle = "The order has the tax exemption of its customer."
-    else:
-        return
-    raise OrderStateConflict(f"{obstacle} {_SELL_AGAIN}", order_status=order.head.status)
+def _require_same_exemptions(order: Order, successor: User | None) -> None:
+    """Raise `OrderStateConflict` if an order has used an exemption that its next customer lacks."""
+    if not set(order.terms.exempt_from) <= set(_read_settings(order).exemptions(successor)):
+        message = f"The order has the tax exemption of its customer. {_SELL_AGAIN}"
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def _has_special_prices(order: Order) -> bool:

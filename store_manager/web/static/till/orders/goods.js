@@ -9,10 +9,9 @@ import {
   moneyOf,
   nameUnits,
   ownMethods,
-  places,
   unitsOf,
 } from "../../shared/orders/labels.js";
-import { refundFor, unitsToReturn } from "../../shared/orders/refunds.js";
+import { unitsToReturn } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused, Unanswered, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -40,8 +39,9 @@ import { confirmShortages, sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { forgetParts, OrderPayment } from "./payment.js";
+import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
-import { RestockField, summaryOf, usePayback } from "./steps.js";
+import { RestockField, summaryOf } from "./steps.js";
 import { chosenUnits, contentsOf, namedLine, UnitFields, withOpenPacks } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -49,6 +49,7 @@ import { chosenUnits, contentsOf, namedLine, UnitFields, withOpenPacks } from ".
 /** @import { Cart } from "../basket/cart.js" */
 /** @import { Paid, Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
+/** @import { Preview } from "./preview.js" */
 /** @import { Outcome } from "./outcome.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
 
@@ -139,6 +140,12 @@ function entriesOfExchange(added) {
   return added.filter(({ at }) => at === own?.at);
 }
 
+/** @param {Preview} preview */
+const isDue = (preview) => Number(preview?.due) > 0;
+
+/** Tell whether an exchange leaves something to pay back. @param {Preview} preview */
+const paysBack = (preview) => Number(preview?.refund) > Number(preview?.total);
+
 /** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
 export function Exchange({ till, order, onEnd }) {
   const cart = useCart(till);
@@ -149,9 +156,10 @@ export function Exchange({ till, order, onEnd }) {
   useCustomerOf(order, cart);
   const opened = withOpenPacks(order, form.values);
   const chosen = chosenUnits(opened, form.values, unitsToReturn);
-  const credit = refundFor(order, chosen, places());
-  const due = unitsOf(cart.total) - credit;
-  const payback = usePayback(order, { refund: -due, chosen, credit: credit + due }, form.values.method);
+  const asked = { items: chosen.map(namedLine), exchange_total: cart.total, method: form.values.method || undefined };
+  const preview = usePreview(order, "returns", chosen.length > 0 ? asked : null);
+  const credit = unitsOf(preview.figures?.refund ?? "0");
+  const due = unitsOf(preview.figures?.due ?? cart.total);
   const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
   // Only the server knows whether the units that come back become available.
   const restocked = form.values.restock ? chosen.map(({ line }) => line.pack_of ?? line.product_id) : [];
@@ -170,6 +178,7 @@ export function Exchange({ till, order, onEnd }) {
 
   /** @param {Payment[]} payments @param {Paid[]} [paid] */
   async function exchange(payments, paid = []) {
+    const planned = await preview.settle();
     const { items, discounts, expected_total } = cart.request();
     const { restock, method } = form.values;
     const returned = chosen.map((units) => ({ ...namedLine(units), restock }));
@@ -182,9 +191,10 @@ export function Exchange({ till, order, onEnd }) {
       payments,
       till: till.code,
       location: till.namedLocation,
-      method: (due < 0n && method) || undefined,
+      method: (paysBack(planned) && method) || undefined,
     };
-    const difference = due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : payback.sentences;
+    const difference =
+      planned && isDue(planned) ? [t("to_pay", { amount: money(planned.due) })] : describePayback(planned);
     const summary = summaryOf(order, chosen, [
       t("in_exchange", { items: nameGoods(cart).join(", ") }),
       ...(discounts ?? []).map(({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`),
@@ -235,7 +245,7 @@ export function Exchange({ till, order, onEnd }) {
     }
     requireGoods(cart);
     if (await confirmShortages({ till, cart, action: "sell" }, shortages)) {
-      await (due > 0n ? cart.setPaying(true) : exchange([]));
+      await (isDue(await preview.settle()) ? cart.setPaying(true) : exchange([]));
     }
   }
 
@@ -250,7 +260,7 @@ export function Exchange({ till, order, onEnd }) {
     const step = {
       till,
       total: decimalOf(due),
-      isBlocked: cart.isBusy,
+      isBlocked: cart.isBusy || preview.isLoading,
       onPay: exchange,
       onCancel: () => cart.setPaying(false),
     };
@@ -260,7 +270,10 @@ export function Exchange({ till, order, onEnd }) {
       h("div", { class: "card stack" }, h("p", null, t("in_exchange", { items: nameGoods(cart).join(", ") })), values),
     );
   }
-  const summary = due > 0n ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) }))) : payback.notice;
+  const summary =
+    due > 0n && !preview.hasFailed
+      ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })))
+      : preview.notice;
   return withTiles(till, cart, [
     h(
       Form,
@@ -280,7 +293,7 @@ export function Exchange({ till, order, onEnd }) {
       h(Rewards, { till, cart }),
       h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
       values,
-      due < 0n && h(RefundMethod, { order, form }),
+      paysBack(preview.figures) && h(RefundMethod, { order, form }),
     ),
     isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
   ]);

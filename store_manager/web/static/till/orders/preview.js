@@ -38,7 +38,8 @@ export function usePreview({ order_id }, step, body) {
     return asked.current.catch((error) => (error instanceof Refused ? null : Promise.reject(error)));
   }
   const notice = load.error ? drawFailure(load.error) : drawPayback(latest.current);
-  return { figures: latest.current ?? null, isLoading: load.isLoading, notice, settle, reload: load.reload };
+  const { isLoading, reload } = load;
+  return { figures: latest.current ?? null, isLoading, hasFailed: Boolean(load.error), notice, settle, reload };
 }
 
 /** Say what will be paid back by which method, and what is kept for spent points. @param {Preview} preview */
