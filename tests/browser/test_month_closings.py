@@ -49,6 +49,7 @@ def test_late_freight_corrects_the_first_open_day_until_the_owner_reopens_its_mo
     page.click("Close a month")
     page.fill("Month", "December 2025")
     page.see("This also closes the earlier months, from November 2025 on.", "never change")
+    page.see("and enter the month\u2019s counts.", "A delivery always counts on the day on which you enter it.")
     page.check("closing-dialog")
     page.fill("Month", "November 2025")
     page.click("Close the month")

@@ -153,6 +153,13 @@ def test_a_correction_is_closed_with_its_month_and_a_later_one_goes_on_to_the_ne
     assert audit() == []
 
 
+def test_a_forgotten_delivery_counts_on_the_day_of_its_entry_and_comes_on_top_of_an_earlier_count(api):
+    api.adjust(item(api.lamp, 1), 3, unit_cost=5)
+    api.call("POST", "/batches/counts", status=207, lines=[item(api.lamp, 6, counted_at=NEW_YEARS_EVE)])
+    assert pick(api.page(DECEMBER), "purchases surpluses closing_stock") == ("50.00", "0.00", "30.00")
+    assert pick(api.page(JANUARY), "purchases surpluses closing_stock") == ("15.00", "0.00", "45.00")
+
+
 def test_any_late_booking_is_a_correction_and_a_repeated_one_stays_where_it_is(api):
     api.close("2019-12")
     closed = api.read_all(DECEMBER)

@@ -177,6 +177,7 @@ function CloseDialog({ months, lastDay, onClosed, onClose }) {
       }),
       h("p", null, t("close_text"), isChain() && ` ${t("close_chain")}`),
       h("p", null, t("close_advice")),
+      h("p", null, t("close_deliveries")),
     ),
   );
 }
