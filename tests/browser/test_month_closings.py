@@ -134,3 +134,17 @@ def test_only_an_owner_can_close_and_only_the_newest_closing_can_be_reopened(pag
     assert not page.find("button", "Close a month")
     assert not page.find("button", "Reopen")
     page.check("closing-manager")
+
+
+@pytest.mark.usefixtures("purchase")
+def test_a_month_that_a_colleague_has_closed_again_is_not_called_reopened(page, site):
+    closing = site.post("/journal/closings", {"month": "2025-11"})
+    page.open("/office#/reports/period")
+    page.click("Show the closings")
+    page.click("Reopen")
+    page.see("Reopen November 2025?")
+    site.call("DELETE", f"/journal/closings/{closing['closing_id']}")
+    site.post("/journal/closings", {"month": "2025-11"})
+    page.click("Reopen")
+    page.see("Not reopened: November 2025.", "Reopened on", "The books are closed until Nov 30, 2025.")
+    page.check("closing-not-reopened")

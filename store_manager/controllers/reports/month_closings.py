@@ -152,6 +152,9 @@ class OneMonthClosing(StoreResource):
 
     @endpoint(ns, "reopen_month", {204: Answer("Its months are open")}, refuses=(NotFound, Conflict))
     def delete(self, closing_id: UUID) -> Response:
-        """Reopen the months of the newest closing. Their corrections go back to their own days."""
+        """Reopen the months of the newest closing. Their corrections go back to their own days.
+
+        A repeat changes nothing. It is refused if one of the months has been closed again since.
+        """
         month_closings.reopen(closing_id)
         return nothing()

@@ -210,16 +210,27 @@ def _delete_rows(closing: MonthClosing, locations_of_money: Iterable[str]) -> No
 def reopen(closing_id: UUID) -> None:
     """Reopen the months of the newest closing, whose figures stay stored. A repeat changes nothing.
 
-    Raises `NotFound`, `Conflict` if a later closing is valid, `OperationNotAllowed`, and `Contended`.
+    Raises `NotFound`, `Conflict` if a later closing keeps one of them closed, `OperationNotAllowed`, and `Contended`.
     """
     locations.require_everywhere()
     outcomes.locate(f"/journal/closings/{closing_id}")
     for _ in range(MAX_ATTEMPTS):
         log = closing_rows.list_all(serial=True)
         closed, reopened = _get(log, closing_id)
-        if reopened or _try_to_reopen(closed, log):
+        if reopened:
+            _require_open(closed.first_month, log)
+            return
+        if _try_to_reopen(closed, log):
             return
     raise Contended("Other months were closed or reopened meanwhile.")
+
+
+def _require_open(month: date, log: list[MonthClosing]) -> None:
+    if covering := [closing for closing in _list_valid(log) if closing.month >= month]:
+        raise Conflict(
+            f"This closing was reopened already, and {month:%Y-%m} has been closed again since. "
+            f"The newest closing is {covering[0].closing_id}."
+        )
 
 
 def reopen_premature() -> None:

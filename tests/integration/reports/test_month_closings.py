@@ -349,6 +349,16 @@ def test_a_reopening_is_listed_keeps_the_former_figures_and_gives_corrections_th
     assert api.sales(f"{JANUARY}&per=document") == []
 
 
+def test_a_reopening_is_refused_if_its_month_has_been_closed_again(api):
+    former = api.close("2019-12")
+    api.reopen(former)
+    api.close("2019-11")
+    api.reopen(former)
+    newest = api.close("2019-12")
+    assert newest["closing_id"] in api.reopen(former, 409)["detail"]
+    assert api.get(CLOSINGS)["closed_until"] == "2019-12-31"
+
+
 def test_a_reset_of_the_clock_reopens_the_months_that_are_not_over(api, database):
     with at(datetime.fromisoformat("2020-03-02T12:00")):
         for month in ("2019-12", "2020-01", "2020-02"):

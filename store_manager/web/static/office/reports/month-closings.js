@@ -1,6 +1,6 @@
 // The closing of months: until when the figures are final, and the owner's ways to close and to reopen a month.
 
-import { call, serverNow } from "../../ui/api.js";
+import { call, Refused, serverNow } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { date, dateTime, shopClock, timezoneOf } from "../../ui/formats.js";
@@ -96,8 +96,15 @@ function closingList(closings, reload) {
       })
     ) {
       const path = { closing_id: closing.closing_id };
-      await call("DELETE", "/journal/closings/{closing_id}", { path, timeoutMs: TIMEOUT_MS });
-      notify(t("done_reopen", { months }));
+      try {
+        await call("DELETE", "/journal/closings/{closing_id}", { path, timeoutMs: TIMEOUT_MS });
+        notify(t("done_reopen", { months }));
+      } catch (error) {
+        if (!(error instanceof Refused && error.code === "CONFLICT")) {
+          throw error;
+        }
+        notify(t("not_reopened", { months }), "bad");
+      }
       await reload();
     }
   }
