@@ -42,9 +42,12 @@ LIMIT_SET, DEBT_PAID, WRITTEN_OFF = "LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"
 WITHDRAWN = "WITHDRAWN"
 """How a quote ends early."""
 
+REOPENED = "REOPENED"
+"""Closed months are open again. It is listed with the main location."""
+
 ACTIONS = (
     *(CREATED, CHANGED, REVOKED, DELETED, LOCKED, UNLOCKED, RECOVERED, CLOSED, PAID_OUT, DRAWER_OPENED),
-    *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF, WITHDRAWN),
+    *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF, WITHDRAWN, REOPENED),
 )
 """The actions above. Other changes have a status, the kind of a handover or the reason of a movement as theirs."""
 
@@ -77,7 +80,7 @@ class Change(Listing):
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
         "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
         "till, FLOAT, IN, OUT, CLOSED, RECOUNT or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
-        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE; for a quote, CREATED or WITHDRAWN",
+        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE; for a quote, CREATED or WITHDRAWN; for closed months, REOPENED",
         example=CHANGED,
     )
     made_by = shown(

@@ -82,8 +82,11 @@ def test_late_freight_corrects_the_first_open_day_until_the_owner_reopens_its_mo
     page.click("Reopen")
     page.see("No month is closed yet.", "Reopened on", "Provisional.", "Closing stock $36.00")
     assert not page.find("button", "Reopen")
+    spoon = site.product(3, cost="4.00")
+    site.post(f"/stocks/{spoon['product_id']}/revaluations", {"unit_cost": "3.125"})
     page.open("/office#/changes")
-    page.see("Books closed until: Nov 30, 2025 → Oct 31, 2025")
+    page.see("November 2025 reopened", "Stock revalued", "Cost: $3.125")
+    page.check("closing-log")
 
 
 @pytest.mark.usefixtures("purchase")

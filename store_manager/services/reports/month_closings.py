@@ -9,7 +9,7 @@ rows that nobody reads.
 from __future__ import annotations
 
 from contextlib import suppress
-from datetime import date, timedelta
+from datetime import date
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import NAMESPACE_OID, uuid4, uuid5
@@ -22,7 +22,7 @@ from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.database import context
 from store_manager.errors import Conflict, Contended, DatabaseUnavailable, NotFound, ReportNotReady, StoreError
-from store_manager.models.changes import CHANGED, LOCATION
+from store_manager.models.changes import LOCATION, REOPENED
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, next_month
 from store_manager.services.access import callers
@@ -253,10 +253,10 @@ def _try_to_reopen(closed: MonthClosing, log: list[MonthClosing]) -> bool:
 
 def _describe(reopening: MonthClosing) -> Change:
     """Return the row for the list of changes. It names the main location, whose days the books have."""
-    details = f"closed_until: {reopening.last_day} → {reopening.first_month - timedelta(days=1)}"
+    details = f"first_month: {reopening.first_month:%Y-%m}; month: {reopening.month:%Y-%m}"
     key = uuid5(NAMESPACE_OID, f"location {MAIN}")
     return change_log.describe(
-        LOCATION, key, reopening.made_at, CHANGED, made_by=reopening.made_by, label=MAIN, details=details
+        LOCATION, key, reopening.made_at, REOPENED, made_by=reopening.made_by, label=MAIN, details=details
     )
 
 

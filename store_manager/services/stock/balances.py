@@ -654,9 +654,10 @@ def find_change(place: StockPlace, movement_id: UUID, planned: Change) -> Change
 
 
 def _describe(place: StockPlace, sku: str, movement: StockMovement | LedgerMovement, on_hand: int) -> Change:
-    """Return what the list of changes says of a movement that left this many units on hand. It names no value."""
+    """Return what the list of changes says of a movement that left this many units on hand."""
     if movement.reason == Action.REVALUE:
-        details = f"value{_at(place.location)}"
+        cost = f": {movement.cost_named[1]}" if movement.cost_named else ""  # none is stored during an upgrade
+        details = f"cost{_at(place.location)}{cost}"
     else:
         details = f"quantity{_at(place.location)}: {on_hand - movement.delta} -> {on_hand}"
     return Change(

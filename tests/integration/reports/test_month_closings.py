@@ -334,9 +334,9 @@ def test_a_reopening_is_listed_keeps_the_former_figures_and_gives_corrections_th
     assert pick(api.get(CLOSINGS), "closed_until next_month") == (None, "2019-12")
     assert pick(api.page(DECEMBER), "revenue closing_stock provisional") == ("500.00", "25.00", True)
     changes = api.get("/changes?kind=LOCATION")["changes"]
-    assert [one["details"] for one in changes] == [
-        "closed_until: 2019-12-31 → 2019-11-30",
-        "closed_until: 2020-01-31 → 2019-12-31",
+    assert [pick(one, "action details") for one in changes] == [
+        ("REOPENED", "first_month: 2019-12; month: 2019-12"),
+        ("REOPENED", "first_month: 2020-01; month: 2020-01"),
     ]
     travel.by(minutes=1)
     assert pick(api.close("2020-01"), "first_month month") == ("2019-12", "2020-01")

@@ -129,3 +129,15 @@ def test_a_revaluation_holds_for_all_locations_so_a_manager_of_some_may_not_make
     assert [api.stock(item, at)["value"] for at in ("main", "north")] == ["10.00", "2.00"]
     assert pick(api.revalue(item, 3), "delta reason value_delta") == (0, "REVALUED", "5.00")
     assert [api.stock(item, at)["value"] for at in ("main", "north")] == ["15.00", "3.00"]
+
+
+@pytest.mark.usefixtures("chain")
+def test_the_list_of_changes_names_a_revaluations_cost_to_those_who_see_costs(api, monkeypatch):
+    item = new_item(on_hand=None)
+    api.adjust(item, 1, "north", unit_cost=2)
+    api.call("POST", f"/stocks/{item['product_id']}/revaluations?location=north", status=201, unit_cost="3.125")
+    url = f"/changes?kind=STOCK&id={item['product_id']}&limit=1"
+    assert pick(api.get(url)["changes"][0], "action details") == ("REVALUED", "cost at north: 3.1250")
+    limit_caller(monkeypatch, "north")
+    monkeypatch.setattr(access, "operations_of", lambda *_: {"list_changes"})
+    assert api.get(url)["changes"][0]["details"] == "cost at north"

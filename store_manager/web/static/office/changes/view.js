@@ -19,6 +19,7 @@ import { may } from "../../ui/session.js";
 import { readSignature, tillName } from "../../ui/shop-names.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
+import { nameMonths } from "../invoices/months.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Change">} Change */
@@ -175,12 +176,20 @@ function addressOf({ kind, action, id }) {
 }
 
 /** @param {Change} change */
-const nameChange = ({ kind, action }) =>
-  translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`);
+function nameChange({ kind, action, details }) {
+  if (action === "REOPENED") {
+    const [first_month, month] = details?.match(/\d{4}-\d\d/g) ?? [];
+    return first_month && t("months_reopened", { months: nameMonths({ first_month, month }) });
+  }
+  return translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`);
+}
 
 /** Return what was changed, and how. @param {Change} change */
 function describeObject(change) {
-  const { kind, id, label } = change;
+  const { kind, action, id, label } = change;
+  if (action === "REOPENED") {
+    return null; // months are those of all locations
+  }
   // The list keeps no name of a customer, so that erasing the customer leaves none.
   const customer = kind === "USER" && addressOf(change) && may("get_user") && h(CustomerName, { id });
   const name = NAME_OF_CODE[kind ?? ""]?.(label ?? "") ?? (customer || label);

@@ -11,7 +11,7 @@ import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { nameMonth } from "../invoices/months.js";
+import { nameMonth, nameMonths } from "../invoices/months.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -121,10 +121,6 @@ function closingList(closings, reload) {
     ),
   );
 }
-
-/** @param {Closing} closing */
-const nameMonths = ({ first_month, month }) =>
-  first_month === month ? nameMonth(month) : `${nameMonth(first_month)} – ${nameMonth(month)}`;
 
 /** @param {Closing} closing */
 const describeClosing = ({ closed_at, closed_by, reopened_at, reopened_by }) => [
