@@ -1,17 +1,20 @@
 // The closing of months: until when the figures are final, and the owner's ways to close and to reopen a month.
 
+import { taxName } from "../../shared/orders/details.js";
 import { call, Refused, serverNow } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { date, dateTime, shopClock, timezoneOf } from "../../ui/formats.js";
+import { date, dateTime, money, shopClock, timezoneOf } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { isChain, isLimited, MAIN } from "../../ui/locations.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
+import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { nameMonth, nameMonths } from "../invoices/months.js";
+import { DialogButton } from "../record.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -19,6 +22,7 @@ import { Entry, entryList, opener, Section } from "../section.js";
 /** @typedef {Schema<"MonthClosing">} Closing */
 
 const t = texts("period");
+const reports = texts("reports");
 
 const TIMEOUT_MS = 60_000;
 
@@ -113,6 +117,8 @@ function closingList(closings, reload) {
       h(
         Entry,
         { key: closing.closing_id, name: nameMonths(closing), note: describeClosing(closing) },
+        !isLimited() &&
+          h(DialogButton, { label: t("show_figures"), dialog: (onClose) => h(FrozenFigures, { closing, onClose }) }),
         closing === newest &&
           may("reopen_month") &&
           !isLimited() &&
@@ -121,6 +127,50 @@ function closingList(closings, reload) {
     ),
   );
 }
+
+/** The chain's figures as a closing has kept them. @param {{ closing: Closing, onClose: () => void }} props */
+function FrozenFigures({ closing, onClose }) {
+  const path = { closing_id: closing.closing_id };
+  const load = useLoad(() => call("GET", "/journal/closings/{closing_id}", { path, timeoutMs: TIMEOUT_MS }), []);
+  return h(
+    Dialog,
+    { title: nameMonths(closing), onClose },
+    h(
+      "div",
+      { class: "stack" },
+      h("div", { class: "soft small" }, describeClosing(closing)),
+      closing.reopened_at && h("p", null, t("former_figures")),
+      loaded(load, (figures) =>
+        table({
+          label: nameMonths(closing),
+          rows: listFigures(figures),
+          columns: [
+            { title: reports("figure"), cell: ([name]) => name },
+            {
+              title: t(isChain() ? "closed_in_chain" : "closed_with"),
+              isNumber: true,
+              cell: ([, amount]) => money(amount),
+            },
+          ],
+        }),
+      ),
+      h(
+        "div",
+        { class: "buttons" },
+        h("button", { type: "button", class: "quiet", onClick: onClose }, reports("close")),
+      ),
+    ),
+  );
+}
+
+/** Return names with their amounts. @param {Schema<"MonthClosingWithFigures">} figures */
+const listFigures = ({ revenue, taxes, takings, refunds, closing_stock }) => [
+  [t("revenue"), revenue],
+  ...taxes.map((tax) => [taxName(tax), tax.total]),
+  [reports("taken"), takings],
+  [reports("paid_back"), refunds],
+  ...(closing_stock ? [[t("closing_stock"), closing_stock]] : []),
+];
 
 /** @param {Closing} closing */
 const describeClosing = ({ closed_at, closed_by, reopened_at, reopened_by }) => [
