@@ -5,7 +5,7 @@ import { changeStock, shortageNotice } from "../../shared/shortages.js";
 import { call, callOnce, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { dateTime, money } from "../../ui/formats.js";
+import { date, dateTime, money } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { currentLocation, isChain, isLimited, LocationSelect, locationName } from "../../ui/locations.js";
@@ -35,8 +35,11 @@ import { costField, Everywhere, Revaluation, valueFigure } from "./value.js";
 const t = texts("stock");
 const records = texts("records");
 
-/** Other movements that change no units, such as a reservation, are left out. A damaged return changes none. */
-const SHOWN_WITHOUT_UNITS = ["COUNTED", "REVALUED", "DAMAGED"];
+/** Other movements that change neither units nor value, such as a reservation, are left out. */
+const ALWAYS_SHOWN = ["COUNTED", "REVALUED", "DAMAGED"];
+
+/** These change what a delivery has cost. */
+const LATE_COSTS = ["FREIGHT", "COST"];
 
 /** Return the stock of a product, or null if it was never counted. @param {string} product_id */
 export const readStock = (product_id, location = currentLocation()) =>
@@ -254,6 +257,19 @@ function Booking({ kind, product, location, onClose }) {
   );
 }
 
+/** @param {Schema<"Movement">} movement */
+const isShown = ({ delta, value_delta, reason }) =>
+  delta !== 0 || Number(value_delta) !== 0 || ALWAYS_SHOWN.includes(reason);
+
+/** Say so if a movement does not count on the day of its entry. @param {Schema<"Movement">} movement */
+function describeDating({ reason, dated_at, created_at }) {
+  if (LATE_COSTS.includes(reason)) {
+    return t("counts_with_delivery");
+  }
+  const day = date(created_at);
+  return day !== date(dated_at) && texts("journal")("booked_late", { day });
+}
+
 /** @param {{ product: Product, location: string, version: number }} props */
 function Movements({ product, location, version }) {
   const pages = usePages(
@@ -263,7 +279,7 @@ function Movements({ product, location, version }) {
         path,
         query: { cursor, limit: 50, location: named(location) },
       });
-      return { rows: movements.filter((one) => one.delta !== 0 || SHOWN_WITHOUT_UNITS.includes(one.reason)), next };
+      return { rows: movements.filter(isShown), next };
     },
     [version],
   );
@@ -282,7 +298,9 @@ function Movements({ product, location, version }) {
         {
           title: t("when"),
           place: "note",
-          cell: (one) => one.created_at && h("span", { class: "soft" }, dateTime(one.created_at)),
+          cell: (one) => h("span", { class: "soft" }, dateTime(one.dated_at)),
+          note: describeDating,
+          brief: (one) => [dateTime(one.dated_at), describeDating(one)].filter(Boolean).join(", "),
         },
         { title: t("who"), place: "note", cell: (one) => signedBy(one.created_by) },
         { title: t("change"), isNumber: true, place: "figure", cell: (one) => showChange(one.delta, product) },
