@@ -282,7 +282,7 @@ def _list_units_left(order: Order) -> list[ReceiptLine]:
 def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
     """Return the receipt of a payout. Raises `GiftCardNotFound`, and `NotFound` for an unknown payout."""
     card, debit = gift_cards.get(card_id), card_rows.find_operation(card_id, str(payout_id))
-    if debit is None:
+    if debit is None or card_bookings.booking_of(card, debit) is None:
         raise NotFound(f"The card has no payout {payout_id}.")
     return _build_for_card(card, debit, number_of(payout_id), currency)
 

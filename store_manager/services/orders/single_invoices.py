@@ -72,7 +72,7 @@ def _require_same_customer(drafted: Order) -> None:
     for _ in conditional.attempts():
         order = lifecycle.get(order_id, serial=True)
         if order.head.user_id != drafted.head.user_id:
-            message = f"The customer of order {order.number} has just changed. Check the buyer, and try again."
+            message = "The customer has just changed. Check the buyer, and try again."
             raise OrderStateConflict(message, order_status=order.head.status)
         if not invoice_rows.is_change_announced(order_id, order.head.version) or _fence(order):
             return

@@ -2,7 +2,7 @@
 
 from datetime import timedelta
 from decimal import Decimal
-from uuid import UUID, uuid4
+from uuid import UUID, uuid4, uuid5
 
 import pytest
 
@@ -86,12 +86,17 @@ def test_store_credit_pays_a_debt_once_and_gets_it_back_by_the_undo(trader):
     assert trader.pay("10.00", "Store credit", Idempotency_Key=key) == payment
     assert (balances(trader), books.debits()) == (("36.00", "1.50"), {"store_credit": 10, "receivables": -10})
     url = f"{trader.path}/payments/{payment['payment_id']}"
-    assert payment["receipt_number"]
+    listed = trader.get(f"{trader.shift()}/receipts")["receipts"][0]
+    assert pick(listed, "user_id payment_id") == [trader.user_id, payment["payment_id"]]
     assert "36,00" in trader.request("GET", f"{url}/receipt.html").text
     assert "Undo the payment" in trader.send("PATCH", url, method="CASH").text
     for _ in range(2):
         trader.request("DELETE", url)
     assert (balances(trader), books.debits(), trader.audit(credit_of(trader))) == (("46.00", "11.50"), {}, [])
+    card = f"/gift-cards/{credit_of(trader)['card_id']}"
+    assert [one["payout_id"] for one in trader.get(card)["operations"]] == [None] * 3
+    undo_id = uuid5(UUID(payment["payment_id"]), "reversal")
+    trader.get(f"{card}/payouts/{undo_id}/receipt", status=404)  # the account has that receipt
 
 
 def test_store_credit_pays_neither_more_than_it_has_nor_more_than_the_debt(trader):

@@ -1,6 +1,6 @@
 // The receipts of a shift, each of which opens its sale or is printed again.
 
-import { printReceipt } from "../../shared/orders/printing.js";
+import { printAccountPayment, printReceipt } from "../../shared/orders/printing.js";
 import { call } from "../../ui/api.js";
 import { money, time } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
@@ -16,17 +16,14 @@ import { texts } from "../../ui/texts.js";
 const t = texts("shift");
 
 /** @param {Schema<"TillReceipt">} receipt */
-const printButton = ({ order_id, entry, number }) =>
-  order_id &&
-  h(
-    Action,
-    {
-      class: "bare",
-      run: () => printReceipt(order_id, entry ?? undefined, { copy: true }),
-      "aria-label": t("print_receipt", { number }),
-    },
-    texts("orders")("print"),
+function printButton({ order_id, entry, number, user_id, payment_id }) {
+  const run = order_id
+    ? () => printReceipt(order_id, entry ?? undefined, { copy: true })
+    : user_id && payment_id && (() => printAccountPayment(user_id, payment_id, true));
+  return (
+    run && h(Action, { class: "bare", run, "aria-label": t("print_receipt", { number }) }, texts("orders")("print"))
   );
+}
 
 /** Money goes out with a sale only if its deposit was higher than its total. @param {Schema<"TillReceipt">} receipt */
 const explain = ({ kind, amount }) => kind === "SALE" && Number(amount) < 0 && t("rest_of_deposit");
