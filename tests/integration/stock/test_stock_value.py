@@ -138,6 +138,7 @@ def test_the_list_of_changes_names_a_revaluations_cost_to_those_who_see_costs(ap
     api.call("POST", f"/stocks/{item['product_id']}/revaluations?location=north", status=201, unit_cost="3.125")
     url = f"/changes?kind=STOCK&id={item['product_id']}&limit=1"
     assert pick(api.get(url)["changes"][0], "action details") == ("REVALUED", "cost at north: 3.1250")
-    limit_caller(monkeypatch, "north")
+    monkeypatch.setattr(AccessKeys, "are_needed", property(lambda _: True, lambda *_: None), raising=False)
+    monkeypatch.setattr(access, "_identify", lambda _: Caller("Marie", "manager", uuid4(), locations=("north",)))
     monkeypatch.setattr(access, "operations_of", lambda *_: {"list_changes"})
     assert api.get(url)["changes"][0]["details"] == "cost at north"
