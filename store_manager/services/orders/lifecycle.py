@@ -36,10 +36,11 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.protocol import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
-from store_manager.services.orders import effects, line_notes, payment_entries, refusals, settling, waiting
+from store_manager.services.orders import effects, line_notes, money_taken, payment_entries, refusals, settling, waiting
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.shop import shop
 from store_manager.services.text import actor_names
 
 if TYPE_CHECKING:
@@ -294,7 +295,7 @@ def fulfil(
 def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
     """Cancel an order that is not fulfilled: release its reservations and refund its payments. Raises as `pay`.
 
-    An order that is already cancelled is returned as it is.
+    The till that took the money pays it back. An order that is already cancelled is returned as it is.
     """
     return _end_once(order_id, OrderStatus.CANCELLED, version, key)
 
@@ -331,9 +332,18 @@ def _end_once(
             continue
         if must_be_ready:
             waiting.require_ready(order, order.remaining)
-        if ended := end(order, status, payment_entries.make_stamp(clocks.now(), None, step_key_of(key))):
+        till = _find_till_of_payments(order) if status == OrderStatus.CANCELLED else None
+        if ended := end(order, status, payment_entries.make_stamp(clocks.now(), till, step_key_of(key))):
             return ended
     raise Contended("Other requests keep changing this order; nothing was changed.")
+
+
+def _find_till_of_payments(order: Order) -> str | None:
+    """Return the till that took an order's last cash, or else its last payment, unless that till was removed."""
+    payments = [one for one in money_taken.present_payments(order).values() if one.till]
+    in_cash = [one for one in payments if methods.is_cash(one.method)]
+    till = (in_cash or payments)[-1].till if payments else None
+    return till if till and shop.read().location_of_till(till) else None
 
 
 def end(

@@ -137,6 +137,7 @@ class Order:
     earning: Earning = Earning()
     taxes_paid_back: Counter = field(default_factory=Counter)
     status: str = "CONFIRMED"
+    is_paid_at_till: bool = False
     payments: list = field(default_factory=list)
     cash_paid_out: int = 0
 
@@ -491,6 +492,7 @@ class Shop:
     def pay(self, order, body):
         require(order.status == "CONFIRMED", CONFLICT)
         self.print_receipt(body, [self._take(order, body)])
+        order.is_paid_at_till |= "till" in body
 
     def sell(self, body):
         order, money = self.quote(body), []
@@ -676,7 +678,8 @@ class Shop:
         require(not any(line.handed_over for line in order.lines), CONFLICT)
         for line in order.lines if order.status == "PAID" else ():
             self._book_return(line, line.payable - line.refunded, line.taxes - line.taxes_refunded)
-        self._pay_back(order, order.paid - order.paid_back, body or {})
+        at_own_till = {"till": True} if order.is_paid_at_till else {}
+        self._pay_back(order, order.paid - order.paid_back, at_own_till if body is None else body)
         order.status = "CANCELLED"
 
     # The till
