@@ -1,10 +1,12 @@
-"""The real hledger reads the exported journal."""
+"""The files for accountants. The real hledger reads its journal."""
 
+import csv
 from datetime import datetime
 
-from store_manager.services.reports import accounting
+from store_manager.services.reports import accounting, xero_rates
 from tests.support.hledger import hledger
 from tests.support.plugins.times import at
+from tests.support.shop.sale_items import new_item
 from tests.support.shop.tills import TillClient, configured_shop
 
 MONTH = "from=2019-05-01&to=2019-05-31"
@@ -13,6 +15,30 @@ MONTH = "from=2019-05-01&to=2019-05-31"
 
 def on(day):
     return at(datetime.fromisoformat(f"2019-05-{day:02}T12:00"))
+
+
+def test_xero_gets_the_sales_of_a_day_and_of_a_document_by_rate(app, monkeypatch):
+    monkeypatch.setitem(xero_rates._EDITIONS, "CAD", xero_rates._EDITIONS["GBP"])
+    accounts = [{"account": name, "number": name[:7]} for name in ("payments:CARD", "sales", "tax:VAT")]
+    with configured_shop("vat", percent=20, accounts=accounts), at(datetime.fromisoformat("2019-04-01T12:00")):
+        api = TillClient(app)
+        api.sell(new_item("12.00"), new_item("3.00", tax_class="zero"))
+        for per in ("day", "document"):
+            file = api.request("GET", f"/journal/export?layout=xero&per={per}&from=2019-04-01&to=2019-04-01").text
+            assert [row[3:] for row in csv.reader(file.splitlines()[1:])] == [
+                ["payment", "No VAT", "15.00"],
+                ["sales", "Zero Rated Income", "-3.00"],
+                ["sales", "20% (VAT on Income)", "-10.00"],
+            ]
+
+
+def test_the_table_of_taxes_has_the_sales_once(app):
+    with configured_shop(), at(datetime.fromisoformat("2019-04-02T12:00")):
+        api = TillClient(app)
+        api.sell(new_item("10.00"))
+        table = api.request("GET", "/orders/reports/taxes?from=2019-04-02&to=2019-04-02", Accept="text/csv").text
+    rows = [(row["code"], row["taxable"], row["sales"], row["currency"]) for row in csv.DictReader(table.splitlines())]
+    assert rows == [("GST", "10.00", "10.00", "CAD"), ("QST", "10.00", "", "CAD")]
 
 
 def test_hledger_balances_a_month_with_returns_gift_cards_and_closings(app, monkeypatch):

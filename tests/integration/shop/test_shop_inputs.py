@@ -59,5 +59,7 @@ def test_the_table_of_a_tax_report_without_taxes_still_has_its_totals(api):
         response = api.app.test_client().get(f"/orders/reports/{report}", headers={"Accept": "text/csv"})
         return response.text.splitlines()[1:]
 
-    assert rows("taxes?from=2001-01-01&to=2001-01-01") == ["2001-01-01,2001-01-01,CAD,0.00,0.00,0.00,0.00,,,,,,,,0.00"]
+    assert rows("taxes?from=2001-01-01&to=2001-01-01") == [
+        "2001-01-01,2001-01-01,CAD,0.00,0.00,0.00,0.00,,,,,,,,0.00,0.00"
+    ]
     assert rows("takings?day=2001-01-01") == []
