@@ -10,7 +10,7 @@ from tests.support import audits
 from tests.support.shop import shops
 from tests.support.shop.previews import list_announced, list_paid_out
 from tests.support.shop.promotions import remove_promotions
-from tests.support.shop.sale_items import CARD, new_item, one, stock_of
+from tests.support.shop.sale_items import CARD, as_clerk, new_item, one, stock_of
 from tests.support.shop.tills import TillClient, configured_shop, pick
 
 CASH = {"method": "CASH"}
@@ -265,3 +265,13 @@ def test_the_preview_of_a_change_has_the_total_and_the_refund_that_the_change_ex
     preview = take_as_previewed(shop, order, "changes", items=[new_item(price)], **CASH)
 
     assert pick(preview, "total refund due payouts") == figures
+
+
+def test_a_clerk_sees_the_figures_of_a_discount_before_a_manager_approves_it(shop, monkeypatch):
+    lamp = new_item("60.00")
+    order = with_deposit(shop, lamp)
+    cheaper = {"items": [lamp], "discounts": [{"percent": 75, "reason": "Dent"}]}
+    as_clerk(monkeypatch)
+
+    assert pick(shop.on(order, "changes/preview", **cheaper), "total refund") == ["17.25", "12.75"]
+    assert shop.on(order, "changes", refund="12.75", **cheaper, status=403)["code"] == "OPERATION_NOT_ALLOWED"
