@@ -13,7 +13,7 @@ from tests.support.browser.till_driver import booked, choose_more, open_counter,
 from tests.support.browser.touch import Finger
 from tests.support.servers.mail_servers import mail_server, with_settings
 from tests.support.servers.printers import printer_of
-from tests.support.shop.invoices import BUYER, GERMAN, IBAN, invoicing_shop
+from tests.support.shop.invoices import BUYER, GERMAN, IBAN, failing_credit_notes, invoicing_shop
 from tests.support.shop.tills import configured_shop
 
 PRINTED = "return document.getElementById('receipt')?.contentDocument.title"
@@ -36,6 +36,30 @@ def search_the_invoices(page, number, order):
         page.see("Aucune des dernières factures")
         page.click("Chercher dans les plus anciennes")
         page.see_no("Aucune des dernières factures")
+
+
+def issue_a_missing_credit_note(page, site, order):
+    with failing_credit_notes():
+        site.post(f"/orders/{order['order_id']}/returns", {"refund": "1.00"})
+    page.open("/office")
+    page.click("1 missing credit note")
+    page.check("home-credit-notes")
+    page.click(f"{order['number']} · $1.00")
+    page.click("Invoice of this sale")
+    page.click("Issue the credit note for refund 2")
+    page.see("Credit note 20")
+    page.see("first cancel its credit notes")
+
+
+def print_the_credit_note_of_a_return(page, site, order):
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Return items")
+    page.fill(order["lines"][0]["name"], "1")
+    page.click("Save the return")
+    page.click("Print the credit note")
+    number = site.get(f"/invoices?order_id={order['order_id']}")["invoices"][0]["number"]
+    page.wait(lambda: number in (page.driver.execute_script(PRINTED) or ""), "the credit note")
+    page.check("credit-note-at-the-till")
 
 
 def invoice_a_month_on_account(page, site):
@@ -131,16 +155,12 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         Sender(settings).send_due()
         assert sorted(message["Subject"].split()[0] for message in inbox.of(to)) == ["Devis", "Facture"]
 
-        site.post(f"/orders/{order['order_id']}/returns", {"items": [{"product_id": tea["product_id"], "quantity": 1}]})
-        page.open(f"/office#/sales/{order['order_id']}")
-        page.click("Invoice of this sale")
-        page.click("Issue the credit note for refund 2")
-        page.see("Credit note 20")
-        page.see("first cancel its credit notes")
+        issue_a_missing_credit_note(page, site, order)
         search_the_invoices(page, number, order)
         page.open(f"/invoices/{number}.html", language="fr", width=800)
         page.see("Total hors taxes", "10,00", "Garage")
         page.screenshot("invoice-page")
+        print_the_credit_note_of_a_return(page, site, order)
 
 
 def test_a_quote_waits_for_the_connection_and_can_then_be_saved(page, site):

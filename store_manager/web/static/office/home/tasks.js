@@ -4,7 +4,7 @@ import { CustomerName } from "../../shared/orders/labels.js";
 import { splitPickup } from "../../shared/orders/pickup.js";
 import { listUntracked } from "../../shared/orders/untracked.js";
 import { call } from "../../ui/api.js";
-import { date, dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
+import { date, dateTime, dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
@@ -80,6 +80,18 @@ async function readFlagged({ location }) {
   }));
   const hint = entries[0]?.note;
   return counted("flagged", entries, Boolean(next), { hint, tone: "warn", all: href("sales", "flagged") });
+}
+
+/** The refunds of invoiced goods that wait for their credit note. */
+async function readMissingCreditNotes() {
+  const { refunds, next } = await call("GET", "/invoices/reports/missing-credit-notes", { query: { limit: PAGE } });
+  const entries = refunds.map(({ order_id, order_number, at, total }) => ({
+    name: `${order_number} · ${money(total)}`,
+    address: href("sales", order_id),
+    note: dateTime(at),
+  }));
+  const rest = /** @type {const} */ ({ hint: t("credit_notes_hint"), tone: "warn" });
+  return entries.length > 0 ? counted("credit_notes", entries, Boolean(next), rest) : null;
 }
 
 /** What was sold or promised, and is not there. @param {Place} place */
@@ -279,6 +291,13 @@ async function readMethodChange() {
 /** In the order in which Home shows them. @type {Kind[]} */
 export const KINDS = [
   { name: "flagged", picture: "sales", needs: "list_flagged_sales", read: readFlagged },
+  {
+    name: "credit_notes",
+    picture: "file",
+    needs: "list_missing_credit_notes",
+    read: readMissingCreditNotes,
+    isReadOnce: true,
+  },
   { name: "short", picture: "stock", needs: "report_low_stock", read: readShortages },
   { name: "orders", picture: "bag", needs: "list_orders", read: readOpenOrders },
   { name: "deliveries", picture: "truck", needs: "list_purchase_orders", read: readDeliveries },
