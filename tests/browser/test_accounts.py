@@ -7,6 +7,8 @@ from tests.support.browser.till_driver import booked, open_counter, scan
 from tests.support.browser.touch import Finger
 from tests.support.shop.tills import configured_shop
 
+PRINTED = "return document.getElementById('receipt')?.contentDocument.title"
+
 
 @pytest.fixture
 def finger(page):
@@ -54,6 +56,49 @@ def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
     assert site.get(f"/users/{user_id}/account")["debt"] == "6.50"
     finger.tap("Done")
     page.see_no(name)  # or the next shopper's sale would be his
+
+    page.open("/counter#/shift")
+    page.click("Print receipt 2")
+    page.wait(lambda: page.driver.execute_script(PRINTED), "the receipt of the payment")
+    page.check("account-payment-in-shift")
+
+
+def test_a_return_store_credit_and_an_overpayment_lower_a_debt(page, site, finger):
+    tea, name = site.product(price="10.00"), f"Garage {unique_word()}"
+    site.post("/batches/customers", {"lines": [{"name": name, "email": f"{name[7:]}@example.ca", "debt": "50.00"}]})
+    user_id = site.get(f"/users?email={name[7:]}@example.ca")["users"][0]["user_id"]
+    items = [{"product_id": tea["product_id"], "quantity": 1}]
+    site.post("/returns", {"items": items, "method": "STORE_CREDIT", "user_id": user_id})
+    open_counter(page)
+    page.open("/counter#/orders")
+    page.click("Return without a receipt")
+    scan(page, tea["barcode"])
+    choose(page, finger, name)
+    finger.tap("Done")
+    page.click("On account")
+    page.check("account-return")
+    page.click("Save the return")
+    page.see("Refund $11.50?")
+    page.click("Save the return")
+    page.see("$11.50 went back to the customer\u2019s account.")
+
+    page.open(f"/office#customers/{user_id}")
+    page.click("Take a payment")
+    page.click("Store credit")
+    page.see("The store credit is $11.50.")
+    page.check("account-store-credit")
+    page.click("Save the payment")
+    page.click("Done")
+    page.see("Debt $27.00")
+    page.click("Take a payment")
+    page.type("28")
+    page.click("Bank transfer")
+    page.click("Save the payment")
+    page.see("That is $1.00 more than the debt")
+    page.check("account-overpayment")
+    page.click("Keep the rest on the account")
+    page.see("$28.00 (Bank transfer) is recorded.")
+    assert site.get(f"/users/{user_id}/account")["debt"] == "-1.00"
 
 
 def test_a_manager_corrects_and_undoes_payments_and_write_offs(page, site):
