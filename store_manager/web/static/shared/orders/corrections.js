@@ -12,7 +12,7 @@ import { KeepAddress } from "./address.js";
 import { allows } from "./allowed.js";
 import { CustomerName, nameUnits, orderTitle } from "./labels.js";
 import { changedNotes, MAX_ITEM_NOTE_LENGTH, MAX_LINE_NOTE_LENGTH, noteName } from "./line-notes.js";
-import { joinPickup, splitPickup } from "./pickup.js";
+import { isOverdue, joinPickup, splitPickup } from "./pickup.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { User } from "../customer-form.js" */
@@ -71,6 +71,10 @@ function Notes({ order, finish, onCancel }) {
   function onSubmit({ note, reference, day, time }) {
     if (time && !day) {
       return form.fail("day", t("pickup_needs_day"));
+    }
+    const isNewDay = day !== splitPickup(order.pickup_at, order.location).day;
+    if (isNewDay && isOverdue(joinPickup({ day }, order.location), order.location)) {
+      return form.fail("day", ui("day_is_over"));
     }
     const body = {
       note,
