@@ -26,6 +26,7 @@ from store_manager.services.stock import balances
 from store_manager.services.stock.lots import Lot
 from store_manager.services.valuation import packing, shown_values, valuations
 from store_manager.services.valuation.accounts import Accounts
+from store_manager.services.valuation.ledgers import Ledger
 from store_manager.services.valuation.movements import Documents, History, Reader, list_lost
 from store_manager.services.valuation.rules import RECOUNTS, Figure, Move, Place
 
@@ -38,6 +39,8 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Movement, StockPlace
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.valuation.accounts import Account
+    from store_manager.services.valuation.bases import Basis
+    from store_manager.services.valuation.movements import StockState
     from store_manager.services.valuation.rules import Costs
 
 AVERAGED, CLOSED_MONTHS = "AVERAGED", "CLOSED_MONTHS"
@@ -71,10 +74,11 @@ class Line:
 
 
 class _Known(NamedTuple):
-    """The costs of a closed month or of the open days, and the last version of the stock that they include."""
+    """The costs of a closed month or of the open days, the last version of the stock in them, and their settings."""
 
     costs: Costs
     version: int
+    basis: Basis
 
 
 def find_page(
@@ -103,23 +107,39 @@ class _Moves:
         self._basis = basis = accounts.basis
         self._state = valuations.find_ledger(product_id, basis).state_of(location)
         self._closed = {
-            row.month: _Known(packing.unpack_costs(row.costs), row.versions.get(location, 0))
+            row.month: _Known(
+                packing.unpack_costs(row.costs), row.versions.get(location, 0), accounts.find_basis(location, row.month)
+            )
             for row in valuation_rows.find_closed(accounts.closed_months, [product_id], "costs")
         }
-        self._open = _Known(valuations.find_costs([product_id], basis)[product_id], self._state.version)
+        self._open = _Known(valuations.find_costs([product_id], basis)[product_id], self._state.version, basis)
         self._find_closed_costs = cache(partial(accounts.find_closed_costs, product_id))
         self._days_with_surplus = {entry.day for entry, _ in account.entries if entry.figure is Figure.SURPLUSES}
         self._since = _start_of(accounts.first, accounts)
 
     def list_own(self) -> Iterator[Line]:
-        """Yield what the stock's own movements add, newest first."""
+        """Yield what the stock's own movements add. A closed month reads them with the set-up that it had."""
         history = History(balances.get(*self._place))
-        reader = Reader(history, self._basis, Documents(), self._state)
-        known = [self._open] if self._accounts.has_open_days else self._closed.values()
-        newest_first = history.walk_back(max((one.version for one in known), default=0))
+        oldest_first = [*self._closed.values(), *([self._open] if self._accounts.has_open_days else [])]
+        last_versions = {one.basis: one.version for one in oldest_first}
+        for basis, version in last_versions.items():
+            yield from self._list_read_with(basis, history, version)
+
+    def _read_state(self, basis: Basis, history: History, version: int) -> StockState:
+        if basis == self._basis:
+            return self._state
+        ledger = Ledger()
+        ledger.catch_up(history.stock.replace(version=version), basis, Documents())
+        return ledger.state_of(self._place.location)
+
+    def _list_read_with(self, basis: Basis, history: History, version: int) -> Iterator[Line]:
+        """Yield the lines of the days that have these settings, from a version back."""
+        reader = Reader(history, basis, Documents(), self._read_state(basis, history, version))
+        newest_first = history.walk_back(version)
         for movement in takewhile(lambda one: self._since - one.created_at < clocks.USUAL_SKEW, newest_first):
             for move in reader.list_moves(movement):
-                if self._is_included(move, movement.sequence):
+                known = self._find_known(move.day)
+                if known and known.basis == basis and self._is_included(move, movement.sequence):
                     is_surplus = move.figure in RECOUNTS and move.units > 0 and move.day in self._days_with_surplus
                     shown = move._replace(figure=Figure.SURPLUSES) if is_surplus else move
                     yield _describe(movement, shown, self._value(move), self._accounts)

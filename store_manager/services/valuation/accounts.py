@@ -6,6 +6,7 @@ Invariant: the opening balances and the entries add up to the closing balances.
 from __future__ import annotations
 
 from collections import defaultdict
+from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
@@ -80,6 +81,12 @@ class Accounts:
             for location, books in packing.unpack_books(text, wanted).items():
                 parts[product_id][location].append(books)
         return {key: {location: self._join(some) for location, some in found.items()} for key, found in parts.items()}
+
+    def find_basis(self, location: str, day: date) -> Basis:
+        """Return the present settings, but with the location's last day of set-up as the day's closing had it."""
+        kept = next((one.set_up_days for one in self._closings if day <= one.last_day), {})
+        days = ((code, kept.get(code, last) if code == location else last) for code, last in self.basis.set_up_days)
+        return replace(self.basis, set_up_days=tuple(days))
 
     def find_closed_costs(self, product_id: UUID, day: date) -> Costs | None:
         """Return the costs with which a day's month was closed; None if it is open, or the product had no books yet."""

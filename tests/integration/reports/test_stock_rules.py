@@ -154,21 +154,39 @@ def test_a_story_gives_its_figures_also_if_the_stock_is_valued_after_each_step(s
     shop.check(books)
 
 
-def test_the_movements_of_a_closed_month_stay_and_its_corrections_are_lines_of_the_first_open_day(shop):
-    def read_lines(month):
-        days = shop.days(f"{month}-01", f"{month}-31")
-        lines = shop.api.get(f"/stocks/reports/roll-forward/movements?{days}&product_id={shop.item['product_id']}")
-        return sorted((one["at"][5:10], one["figure"], one["reason"], one["value"]) for one in lines["movements"])
+def read_lines(shop, first_month, last_month=None):
+    days = shop.days(f"{first_month}-01", f"{last_month or first_month}-31")
+    lines = shop.api.get(f"/stocks/reports/roll-forward/movements?{days}&product_id={shop.item['product_id']}")
+    return sorted((one["at"][5:10], one["figure"], one["reason"], one["value"]) for one in lines["movements"])
 
+
+def test_the_movements_of_a_closed_month_keep_the_set_up_that_it_was_closed_with(shop):
+    shop.play("The cost is 4. Count 10. Sell 1. Wait a day. Count 7. Wait until 4 January. Close December. Sell 1")
+    shop.play(SET_UP)
+    december = [
+        ("12-28", "cost_of_sales", "FULFILLED", "-4.00"),
+        ("12-28", "initial_stock", "COUNTED", "40.00"),
+        ("12-29", "losses", "COUNTED", "-8.00"),
+    ]
+    january = [
+        ("01-01", "initial_stock", "CLOSED_MONTHS", "-8.00"),
+        ("01-01", "losses", "CLOSED_MONTHS", "8.00"),
+        ("01-04", "cost_of_sales", "FULFILLED", "-4.00"),
+    ]
+    assert read_lines(shop, "12") == december
+    assert read_lines(shop, "12", "01") == january + december
+
+
+def test_the_movements_of_a_closed_month_stay_and_its_corrections_are_lines_of_the_first_open_day(shop):
     shop.play("Receive 10 at 5. Sell 4. Wait until 4 January. Close December")
-    december = read_lines("12")
+    december = read_lines(shop, "12")
     shop.play("Add freight of 10. A till sold 1 on 30 December")
     assert [(figure, value) for _, figure, _, value in december] == [
         ("cost_of_sales", "-20.00"),
         ("purchases", "50.00"),
     ]
-    assert read_lines("12") == december
-    assert read_lines("01") == [
+    assert read_lines(shop, "12") == december
+    assert read_lines(shop, "01") == [
         ("01-01", "cost_of_sales", "CLOSED_MONTHS", "-10.00"),
         ("01-01", "purchases", "CLOSED_MONTHS", "10.00"),
     ]
