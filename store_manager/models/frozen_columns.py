@@ -11,7 +11,9 @@ class FrozenMap(columns.Map):
     """A map that is written whole."""
 
     def __init__(
-        self, key_type: columns.Text, value_type: columns.Tuple | columns.BigInt | columns.Date | columns.Decimal
+        self,
+        key_type: columns.Text,
+        value_type: columns.Text | columns.Tuple | columns.BigInt | columns.Date | columns.Decimal,
     ) -> None:
         super().__init__(key_type, value_type)
         self._freeze_db_type()
