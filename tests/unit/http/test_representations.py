@@ -223,6 +223,7 @@ def test_a_movement_is_answered_the_same_from_the_stock_and_from_the_ledger(mode
         "opening_value": None,
         "correction_value": None,
         "written_off": 0,
+        "dated_at": "2026-01-01T00:00:00.000Z",
     }
 
 
