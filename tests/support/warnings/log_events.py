@@ -64,7 +64,7 @@ def each_job_without_a_database(monkeypatch):
 def a_credit_note_that_is_not_issued(monkeypatch):
     monkeypatch.setattr(credit_notes, "list_as_missing", Mock())
     with failing_credit_notes():
-        credit_notes._issue_or_list(Mock(), None, Mock())
+        credit_notes._issue_or_list(Mock(order_id=uuid4()), None, Mock())
 
 
 @produces(
