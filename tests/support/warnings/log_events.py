@@ -59,7 +59,8 @@ def each_job_without_a_database(monkeypatch):
 
 
 @produces(
-    "log credit_note_missing: The credit note of a refund could not be issued. The invoice has just been cancelled."
+    "log credit_note_missing: The credit note of a refund could not be issued. "
+    "The invoice has just been cancelled. (order_id: ID)"
 )
 def a_credit_note_that_is_not_issued(monkeypatch):
     monkeypatch.setattr(credit_notes, "list_as_missing", Mock())
