@@ -16,7 +16,7 @@ from store_manager.controllers.customers import figures, users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import accounts, gift_cards, points, receipts, tills
-from store_manager.controllers.orders import addresses, collective_invoices, previews, quotes, sales
+from store_manager.controllers.orders import addresses, collective_invoices, quotes, sales, swaps
 from store_manager.controllers.printers import printers
 from store_manager.controllers.purchasing import purchase_orders, transfers
 from store_manager.controllers.reports import (
@@ -61,7 +61,7 @@ if TYPE_CHECKING:
 NAMESPACES = (
     products.ns,
     stocks.ns,
-    previews.ns,
+    swaps.ns,
     sales.ns,
     addresses.ns,
     products.categories_ns,

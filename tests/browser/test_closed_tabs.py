@@ -2,6 +2,8 @@
 
 import pytest
 
+from tests.support.browser.order_pages import scan
+
 ARRIVES = pytest.mark.parametrize("arrives", [True, False], ids=["recorded", "lost"])
 
 
@@ -81,3 +83,55 @@ def test_a_return_has_its_refund_and_its_units_or_neither(page, site, seller, ar
     page.reload()
     page.wait(lambda: page.driver.find_element("id", "code"), "the scan field")
     page.see_no("The till was closed")
+
+
+@ARRIVES
+def test_a_swap_has_its_paid_new_order_or_leaves_the_old_one_as_it_was(page, site, seller, arrives):
+    tea, mug = site.product(price="100.00"), site.product(price="15.23")
+    order = seller.place(tea, 1, {"tendered": "120.00"})
+    open_order(page, order)
+    page.click("Swap")
+    page.field("Scan the new items")
+    scan(page, mug["barcode"])
+    page.see("To refund: $97.45 (Cash)")
+
+    send_and_close(page, site, "Save the swap", f"/orders/{order['order_id']}/swaps", arrives=arrives)
+
+    page.see(f"closed during “Swap” of {order['number']}")
+    page.see(
+        *(["It was recorded. The new order is", "Give back $97.45 in cash."] if arrives else ["It was not recorded."])
+    )
+    reserved = [site.get(f"/stocks/{product['product_id']}")["reserved"] for product in (tea, mug)]
+    assert (seller.read(order)["status"], reserved) == (("CANCELLED", [0, 1]) if arrives else ("PAID", [1, 0]))
+    page.click("Open the order")
+    page.see("Hand over", mug["name"] if arrives else tea["name"])
+
+
+STORE_FORMER_SWAP = """
+const [swap, done] = arguments;
+indexedDB.open("/till/swaps").onsuccess = ({ target }) => {
+  const writing = target.result.transaction("swaps", "readwrite");
+  writing.objectStore("swaps").put(swap, swap.id);
+  writing.oncomplete = () => done();
+};
+"""
+
+
+@pytest.mark.parametrize("is_decided", [True, False], ids=["finished", "dropped"])
+def test_a_swap_that_a_till_of_the_previous_release_has_stored_is_ended(page, site, seller, is_decided):
+    tea = site.product(price="10.00")
+    old = seller.place(tea, 1, {"method": "CARD"})
+    new = site.post("/orders", {"items": [{"product_id": tea["product_id"], "quantity": 1}]})
+    if is_decided:
+        site.post(f"/orders/{old['order_id']}/cancellations", {"swap_to": new["order_id"]})
+    open_order(page, old)
+    swap = {"id": new["order_id"], "orderId": old["order_id"], "number": old["number"], "newNumber": new["number"]}
+    page.driver.execute_async_script(STORE_FORMER_SWAP, swap | {"entryCount": 1})
+    page.reload()
+    page.click("Finish or drop the swap")
+    page.see("The swap is recorded." if is_decided else "Nothing was swapped.")
+    statuses = [seller.read(order)["status"] for order in (old, new)]
+    assert statuses == (["CANCELLED", "PAID"] if is_decided else ["PAID", "CANCELLED"])
+    page.reload()
+    page.see(old["number"])
+    page.see_no("was interrupted")

@@ -230,7 +230,7 @@ def test_a_refused_swap_keeps_its_form_and_one_of_a_changed_order_ends(page, sit
     assert seller.read(order)["status"] == "PAID"
 
 
-def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(page, site, seller):
+def test_a_swap_of_weighed_goods_is_made_once_after_a_lost_response(page, site, seller):
     cheese = site.product(1200, price="10.00", unit="g", price_per=1000)
     user_id = site.post("/users", {"name": "Zoé Roy"})["user_id"]
     details = {"user_id": user_id, "note": "In one piece", "reference": "WEB-7", "pickup_at": "2031-05-06T14:00:00Z"}
@@ -246,24 +246,24 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
     )
     page.see("To pay: $0.58")
     page.check("order-swap")
-    site.line.is_cut_by = f"/orders/{old['order_id']}/cancellations"
+    site.line.is_cut_by = f"/orders/{old['order_id']}/swaps"
     page.click("Save the swap")
-    page.see("was interrupted")
+    page.see("did not answer")
     site.line.mend()
-    page.reload()
-    page.click("Finish the swap")
+    page.click("Save the swap")
     page.see("The swap is recorded.", "Take payment of $0.58", "Ready: all goods are in stock.")
 
     new, _ = site.get(f"/orders?user_id={user_id}")["orders"]
     assert {name: new[name] for name in details} == {name: old[name] for name in details}
     assert (new["paid"], site.get(f"/stocks/{cheese['product_id']}")["reserved"]) == ("11.50", 1050)
     assert site.get(f"/orders/{new['order_id']}/address").items() >= address.items()
-    page.see_no("was interrupted")
     page.click(f"Replaces items of order {old['number']}")
-    page.see(f"Swapped for order {new['number']}", f"Moved to order {new['number']}")
+    page.see(f"Swapped for order {new['number']}", f"Swap · Moved to order {new['number']}")
+    page.see_no("Refunded")
+    page.check("order-swapped")
 
     open_order(page, new)
-    page.see(f"Payment from order {old['number']}")
+    page.see(f"Swap · Payment from order {old['number']}")
     page.click("More")
     page.click("Cancel the order")
     page.see("To refund: $11.50 (Card)")

@@ -69,6 +69,14 @@ ORDERS = (
         body={"store_credit": OLD_ORDER, "amount": "{{swap_credit}}", "reference": "Swap from {{old_order_number}}"},
         checks=("answer.status === 'PAID'",),
     ),
+    Example(
+        "swap_items",
+        NEW_ORDER_ID,
+        name="Swap in one request",
+        body={"cancelled": teas(1), "items": teas(1)},
+        saves={"new_order_id": "answer.new_order.order_id"},
+        checks=("answer.new_order.status === 'PAID'",),
+    ),
     Example("cancel_order", NEW_ORDER_ID, name="Cancel the new order"),
     Example(
         "place_order",

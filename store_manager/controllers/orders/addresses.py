@@ -16,7 +16,7 @@ from store_manager.http.shared_fields import text
 from store_manager.models import OrderAddress, OrderRow
 from store_manager.services.access.roles import CLERK
 from store_manager.services.customers import users
-from store_manager.services.orders import addresses
+from store_manager.services.orders import addresses, shared_addresses
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -71,9 +71,10 @@ class Address(StoreResource):
         """Give an order a delivery address, or replace it, until all goods are handed over.
 
         Fields that are left out become null. The customer's own address does not change.
+        The open orders of its swaps follow, if they have the same customer and had the same address.
         """
         require_own_order(order_id)
-        return answer(ORDER, addresses.change(order_id, addresses.build(body), version))
+        return answer(ORDER, shared_addresses.change(order_id, addresses.build(body), version))
 
     @endpoint(
         ns,
@@ -85,10 +86,10 @@ class Address(StoreResource):
     def delete(self, order_id: UUID, version: int | None) -> Response:
         """Delete the delivery address of an order, also after the order has ended.
 
-        An order without an address is returned as it is.
+        An order without an address is returned as it is. The orders of an open order's swaps follow, as for `PUT`.
         """
         require_own_order(order_id)
-        return answer(ORDER, addresses.change(order_id, None, version))
+        return answer(ORDER, shared_addresses.change(order_id, None, version))
 
 
 @ns.route("/users/<user_id>/addresses")

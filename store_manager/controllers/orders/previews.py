@@ -38,7 +38,7 @@ PREVIEW = Representation(
     "OrderPreview",
     {
         "refund": MoneyField(
-            description="The refund before cash rounding, with the part that pays for an exchange's new goods",
+            description="The refund before cash rounding, with the part that pays for new goods",
             required=True,
         ),
         "payouts": restx.List(restx.Nested(PAYOUT.model), required=True, description="What goes back by each method"),
@@ -75,6 +75,9 @@ CANCELLATION_PREVIEW = Input(
             inputs.SOLD_ITEM, "The units to cancel; by default, all that is left", required=False
         ),
         "fee": FEE,
+        "swap_total": MoneyField(
+            description="For a swap: what the new goods cost", limits={"minimum": 0}, example="29.99"
+        ),
         **_METHOD,
     },
     example=inputs.BASKET_EXAMPLE,
@@ -122,12 +125,18 @@ class CancellationPreview(StoreResource):
 
     @_preview("preview_cancellation", body=CANCELLATION_PREVIEW, body_is_optional=True)
     def post(self, order_id: UUID, body: dict[str, Any]) -> Response:
-        """Show what a cancellation would pay back. This writes nothing.
+        """Show what a cancellation or a swap would pay back. This writes nothing.
 
         Rounded taxes skip some amounts. So `total` is the nearest fee that is not above `fee`: send that one.
         The body is optional.
         """
         ways = inputs.read_refund_methods(body)
+        if "swap_total" in body:
+            if "fee" in body:
+                raise field_error("fee", "can't be combined with `swap_total`: add the fee to the new goods")
+            return answer(
+                PREVIEW, previews.of_swap(order_id, inputs.read_ordered_items(body), body["swap_total"], ways)
+            )
         if fee := read_fee(body):
             return answer(PREVIEW, previews.of_fee(order_id, fee, ways))
         return answer(PREVIEW, previews.of_cancellation(order_id, inputs.read_ordered_items(body), ways))

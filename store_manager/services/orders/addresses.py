@@ -98,7 +98,7 @@ def change(order_id: UUID, wanted: OrderAddress | None, version: int | None = No
         lifecycle.require_placed(order)
         if wanted:
             require_delivery(order)
-        if _has_already(order, wanted):
+        if has_already(order, wanted):
             unused_addresses.delete(order_id, order)  # an earlier call may have died before it did so
             return order
         if changed := _replace(settling.ensure_settled(order), wanted):
@@ -113,7 +113,8 @@ def require_delivery(order: Order) -> None:
         raise OrderStateConflict(message, order_status=order.head.status)
 
 
-def _has_already(order: Order, wanted: OrderAddress | None) -> bool:
+def has_already(order: Order, wanted: OrderAddress | None) -> bool:
+    """Tell whether an order goes to this address. None means that it is picked up."""
     if wanted is None:
         return not order.has_address
     present = address_rows.find_of(order)

@@ -14,7 +14,7 @@ from store_manager.errors import VersionStale
 from store_manager.models.orders import FINAL_STATUSES, Order, OrderRow, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import lifecycle, sales, settling, unused_addresses
+from store_manager.services.orders import lifecycle, sales, settling, swap_endings, unused_addresses
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -22,9 +22,10 @@ if TYPE_CHECKING:
 
 
 def find_unfinished(order_ids: list[UUID]) -> set[UUID]:
-    """Return those of these orders that don't exist, are PENDING, or are not settled."""
+    """Return those of these orders that don't exist, are PENDING, are not settled, or lack the refund of their swap."""
     found = order_rows.find_many(order_ids)
-    return {key for key in order_ids if key not in found or not found[key].head.settled}
+    finished = {key for key, order in found.items() if order.head.settled and not swap_endings.lacks_payment(order)}
+    return set(order_ids) - finished
 
 
 def find_unended(order_ids: list[UUID]) -> set[UUID]:
@@ -48,15 +49,10 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
     """Finish an order that a call began to place; return whether it is finished.
 
     If the order was never written, a VOID in its place keeps a late write out. If it is PENDING and older than
-    `pending_before` (naive UTC), it is rejected, unless it is an offline sale: that is completed. The call itself may
-    still run: the first conditional write wins.
+    `pending_before` (naive UTC), it is rejected, unless it is an offline sale or the new order of a decided swap: those
+    are completed. The call itself may still run: the first conditional write wins.
     """
-    order = order_rows.find(order_id, serial=True)
-    if order is None:
-        order = _build_void_order(order_id)
-        if not order_rows.insert(order):  # it was written meanwhile, by the call or by another recovery
-            return finish_placing(order_id, pending_before=pending_before)
-        unused_addresses.delete(order_id, order)
+    order = _find_or_void(order_id)
     head = order.head
     if head.status == OrderStatus.PENDING:
         if order.terms.received_at:
@@ -64,12 +60,12 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
             return True
         if head.created_at >= pending_before:
             return False
-        rejected = order_rows.change_status(
-            order, OrderStatus.REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False
-        )
-        if rejected is None:  # its status was changed meanwhile
+        decided = _decide_pending(order)
+        if decided is None:  # its status was changed meanwhile
             return finish_placing(order_id, pending_before=pending_before)
-        order = rejected
+        order = decided
+    elif swap_endings.lacks_payment(order):
+        order = swap_endings.complete(order)
     if not order.head.settled:
         if order.was_refused:
             order_listings.remove(order)  # the call may have died before it did so
@@ -79,6 +75,25 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
             )  # where it is listed before it is confirmed
         return settling.apply_effects(order, order.demand) or finish_placing(order_id, pending_before=pending_before)
     return True
+
+
+def _find_or_void(order_id: UUID) -> Order:
+    """Return an order, or the VOID that now takes its place."""
+    while (order := order_rows.find(order_id, serial=True)) is None:
+        void = _build_void_order(order_id)
+        if order_rows.insert(void):  # otherwise it was written meanwhile, by the call or by another recovery
+            unused_addresses.delete(order_id, void)
+            return void
+    return order
+
+
+def _decide_pending(order: Order) -> Order | None:
+    """Complete the new order of a decided swap, and reject any other. Return None if the order has changed."""
+    if order.head.old_order_id and not swap_endings.prevent(order):
+        return swap_endings.complete(order)
+    return order_rows.change_status(
+        order, OrderStatus.REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False
+    )
 
 
 def _build_void_order(order_id: UUID) -> Order:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
@@ -50,7 +50,7 @@ from store_manager.services.stock.operations import Balance
 from store_manager.services.stock.reservations import ShortProduct
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable, Iterator, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
@@ -93,7 +93,8 @@ def exchange(
     to_sale = links.make(Purpose.EXCHANGE, sale_key.resource_id)
 
     def return_items(order: Order) -> Order | None:
-        items = _choose_returned(order, returned)
+        with naming_items("returned"):
+            items = refunds.for_return(order, returned, None)
         stamp = fulfilments.make_return_stamp(order, till, location, key)
         sale = baskets.quote(basket)
         paid_by_return, for_goods = plan_credit(order, items, sale.due, stamp, to_sale)
@@ -204,11 +205,13 @@ def _sell_after_return(
         raise
 
 
-def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[HandoverItem]:
+@contextmanager
+def naming_items(param: str) -> Iterator[None]:
+    """Let errors name the former goods as `param`, in a request whose `items` are the new ones."""
     try:
-        return refunds.for_return(order, returned, None)
-    except (ReferenceInvalid, RequestInvalid) as error:  # in this request, `items` are the new goods
-        named = [replace(one, param=one.param.replace("items", "returned")) for one in error.fields]
+        yield
+    except (ReferenceInvalid, RequestInvalid) as error:
+        named = [replace(one, param=one.param.replace("items", param)) for one in error.fields]
         raise type(error)(error.message, named) from error
 
 

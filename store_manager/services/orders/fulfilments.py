@@ -165,6 +165,15 @@ def give_up(
     return lifecycle.advance(order_id, version, key, step)
 
 
+def plan_giving_up(
+    order: Order, chosen: Sequence[refunds.Units], stamp: Stamp, refund_methods: Sequence[Tender]
+) -> list[Entry]:
+    """Return the refunds that `give_up` would store for these units."""
+    if cancels_whole(order, chosen):
+        return payment_entries.plan_cancellation(order, refund_methods, stamp)
+    return plan_handover(order, HandoverKind.GIVEN_UP, refunds.for_units(order, chosen), stamp, refund_methods)[1]
+
+
 def choose_cancelled(order: Order, items: Sequence[ReturnedItem]) -> list[refunds.Units]:
     """Return the units that a cancellation releases. Raises `OrderStateConflict`, and as `refunds.choose`."""
     if items:

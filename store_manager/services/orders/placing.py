@@ -49,13 +49,14 @@ def submit(
     *,
     allow_short: bool = False,
     address: OrderAddress | None = None,
+    own_decide: pending.Decide | None = None,
 ) -> Order:
     """Write the order that `make_draft` returns for an id and a time, once for each key, and return it decided.
 
     Raises `StockShort` with each short line, `OrderGivenUp`; with an idempotency key also
-    `KeyReused`, `KeyInUse` and `KeySpent`.
+    `KeyReused`, `KeyInUse` and `KeySpent`. `own_decide` takes the place of steps 3 and 4.
     """
-    decide = partial(_reserve_and_confirm, allow_short=allow_short)
+    decide = own_decide or partial(_reserve_and_confirm, allow_short=allow_short)
     # 1. Write the intent, so that recovery finds the order; in parallel, read everything that the order names.
     draft = pending.prepare(make_draft, key)
     if draft is None:
@@ -73,7 +74,9 @@ def submit(
         return pending.take_over(key, decide)
     if order.head.status != OrderStatus.PENDING:  # a return without an order, or an imported sale, reserves nothing
         return order
-    return decide(order, draft.products, seems_available=seems_available)
+    if own_decide:
+        return own_decide(order)
+    return _reserve_and_confirm(order, draft.products, seems_available=seems_available, allow_short=allow_short)
 
 
 def _reserve_and_confirm(

@@ -1,4 +1,4 @@
-"""What a return, an exchange, a cancellation or a change of the items would pay back now. Nothing is written.
+"""What a return, an exchange, a cancellation, a swap or a change of the items would pay back now. Nothing is written.
 
 Invariant: each preview calls the planner of the real request. So their figures are equal while nothing else changes.
 """
@@ -21,8 +21,8 @@ from store_manager.services.orders import (
     items,
     lifecycle,
     money_taken,
-    payment_entries,
     refunds,
+    swaps,
 )
 
 if TYPE_CHECKING:
@@ -83,12 +83,26 @@ def of_cancellation(order_id: UUID, cancelled: Sequence[ReturnedItem], refund_me
     """Preview `fulfilments.give_up`, and raise as it does."""
     order = _read(order_id, lifecycle.require_changeable)
     chosen = fulfilments.choose_cancelled(order, cancelled)
-    if fulfilments.cancels_whole(order, chosen):
-        entries = payment_entries.plan_cancellation(order, refund_methods, _stamp())
-    else:
-        moved = refunds.for_units(order, chosen)
-        _, entries = fulfilments.plan_handover(order, HandoverKind.GIVEN_UP, moved, _stamp(), refund_methods)
-    return summarise(order, money_taken.money_for(order, sum((entry.amount for entry in entries), ZERO)), entries)
+    entries = fulfilments.plan_giving_up(order, chosen, _stamp(), refund_methods)
+    return summarise(order, _sum_refunds(order, entries), entries)
+
+
+def of_swap(
+    order_id: UUID, cancelled: Sequence[ReturnedItem], total: Decimal, refund_methods: Sequence[Tender]
+) -> Preview:
+    """Preview `swap_requests.swap` for new goods of this total."""
+    order = _read(order_id, swaps.require_paid)
+    stamp = _stamp()
+    chosen = fulfilments.choose_cancelled(order, cancelled)
+    to_new_order = Link(Purpose.SWAP, uuid4())
+    credit, for_goods = exchanges.plan_credit(order, refunds.for_units(order, chosen), total, stamp, to_new_order)
+    entries = fulfilments.plan_giving_up(order, chosen, stamp, [*for_goods, *refund_methods])
+    paid_back = [entry for entry in entries if entry.link is None]
+    return summarise(order, _sum_refunds(order, entries), paid_back, total, total - credit)
+
+
+def _sum_refunds(order: Order, entries: Sequence[Entry]) -> Decimal:
+    return money_taken.money_for(order, sum((entry.amount for entry in entries), ZERO))
 
 
 def of_fee(order_id: UUID, fee: cancellation_fees.Fee, refund_methods: Sequence[Tender]) -> Preview:

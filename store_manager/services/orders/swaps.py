@@ -1,7 +1,8 @@
 """A swap: paid units that have not left are cancelled, and their refund pays for another order.
 
-The caller places the new order first, and pays it afterwards. In between, the refund is the customer's store credit,
-points or account. So wherever the caller stops, the customer has the old goods, the new ones, or their value.
+`swap_requests` does all of that in one request. In three calls, the caller places the new order first, and pays it
+afterwards. In between, the refund is the customer's store credit, points or account. So wherever the caller stops, the
+customer has the old goods, the new ones, or their value.
 """
 
 from __future__ import annotations
@@ -41,28 +42,45 @@ def towards(new_order_id: UUID, expected_due: Decimal | None = None) -> fulfilme
 def _prepare(
     new_order_id: UUID, expected_due: Decimal | None, order: Order, chosen: Sequence[refunds.Units], stamp: Stamp
 ) -> list[Tender]:
-    if order.head.status != OrderStatus.PAID:
-        message = "Only a PAID order has goods to swap. Change this one with PUT /orders/{order_id}/items."
-        raise OrderStateConflict(message, order_status=order.head.status)
+    require_paid(order)
     new_order = _get_payable(new_order_id, order)
     if expected_due not in (None, new_order.due):
         message = f"The new order has {new_order.due} due, not {expected_due}; nothing was cancelled."
         raise TotalChanged(message, total=str(new_order.head.order_total))
-    personal, in_money = exchanges.find_spendable(order, refunds.for_units(order, chosen), stamp)
+    ways = plan_ways(new_order, order, chosen, stamp)
+    _pass_on_promises(order, chosen, new_order, stamp.at)
+    return ways
+
+
+def require_paid(order: Order) -> None:
+    """Raise `OrderStateConflict` unless an order is PAID."""
+    if order.head.status != OrderStatus.PAID:
+        message = "Only a PAID order has goods to swap. Change this one with PUT /orders/{order_id}/items."
+        raise OrderStateConflict(message, order_status=order.head.status)
+
+
+def plan_ways(new_order: Order, old_order: Order, chosen: Sequence[refunds.Units], stamp: Stamp) -> list[Tender]:
+    """Return the ways by which the refund of the chosen units pays what the new order has due."""
+    personal, in_money = exchanges.find_spendable(old_order, refunds.for_units(old_order, chosen), stamp)
     if new_order.head.user_id is None:  # neither points nor an account can pay for it
         personal = {}
     amount = min(new_order.due, sum(personal.values(), in_money))
-    _pass_on_promises(order, chosen, new_order, stamp.at)
-    link = links.make(Purpose.SWAP, new_order_id)
+    link = links.make(Purpose.SWAP, new_order.head.order_id)
     return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number, link)
 
 
-def _pass_on_promises(old_order: Order, chosen: Sequence[refunds.Units], new_order: Order, at: datetime) -> None:
-    """Give the new order the cancelled units' place in the queue. It must have that before they are freed."""
+def count_freed(chosen: Sequence[refunds.Units], new_order: Order) -> Counter[UUID]:
+    """Return the chosen units of each product that the new order takes from the stock."""
     freed = Counter["UUID"]()
     for _, line, quantity in chosen:
         if line.row.product_id in new_order.stock_demand:
             freed[line.row.product_id] += quantity
+    return freed
+
+
+def _pass_on_promises(old_order: Order, chosen: Sequence[refunds.Units], new_order: Order, at: datetime) -> None:
+    """Give the new order the cancelled units' place in the queue. It must have that before they are freed."""
+    freed = count_freed(chosen, new_order)
     if not freed or new_order.location != old_order.location:
         return
     for _ in conditional.attempts():

@@ -9,6 +9,7 @@ A request then has all of its effects or none. These half states are the only ex
 The same request ends these, with the same `Idempotency-Key` if it had one:
 
 - An exchange has made only its return, whose value is store credit.
+- A new address has reached only some orders of a swap.
 - A batch or its undo has done only some of its work.
 - The record of a batch says `unknown` for lines that are done.
 - The records of the tills are uploaded or applied in part. Meanwhile an audit can find an order without its effects.

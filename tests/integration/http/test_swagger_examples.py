@@ -10,6 +10,7 @@ IN_ORDER = (
     *("place_order", "get_order", "change_order", "change_items", "pay_order", "preview_cancellation", "fulfil_order"),
     *("preview_return", "return_items", "preview_repetition", "repeat_order", "preview_change", "change_and_refund"),
     *("cancel_order", "place_order", "list_waiting_items", "pay_order", "give_up_items"),
+    *("place_order", "pay_order", "swap_items"),
     *("make_sale", "set_customer", "correct_payment", "exchange_items"),
     *("remove_photo", "retire_product", "restore_product", "delete_user"),
 )

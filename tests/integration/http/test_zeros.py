@@ -28,6 +28,7 @@ EXCEPTIONS = {
     "preview_cancellation": {"items.line": AS_ABSENT, "fee": AS_ABSENT},
     "preview_return": {"items.line": AS_ABSENT},
     "return_items": {"items.line": AS_ABSENT},
+    "swap_items": {"cancelled.line": AS_ABSENT},
     "exchange_items": {"returned.line": AS_ABSENT, "items.unit_price": NOT_NAMED},  # free goods take no `payments`
     # One message refuses both, and says what is allowed.
     "change_shop": {"saved_discounts.percent": AS_ABSENT, "saved_discounts.amount": AS_ABSENT},

@@ -85,6 +85,8 @@ def work_a_day(front, side, early):
     front.sell_units(user_id=early.trader, apply_promotions=True)
     new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
     side.post(f"/orders/{side.sell_units()['order_id']}/exchanges", {"returned": side.items(), **new})
+    swapped = side.on(side.post("/orders", {"items": side.items(2)}), "payment", method="CARD", till="side")
+    side.on(swapped, "swaps", cancelled=side.items(2), items=side.items(), till="side")
     side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
     side.sell_units(items=early.packs)
     side.take_back(side.sell_units(items=early.packs), items=early.packs)

@@ -12,6 +12,7 @@ from tests.support.effects.tills import open_till, sell
     "change_items",
     "change_and_refund",
     "exchange_items",
+    "swap_items",
     "return_without_order",
 )
 def sku_and_note(operation, shop):
@@ -31,7 +32,7 @@ def by_sku(operation, path, steps, param="items"):
     @case(operation)
     def prepare(shop):
         url = shop.order(first := shop.product(9), shop.product(9), steps=steps)
-        new_goods = {"items": [{"product_id": first, "quantity": 1}]} if param == "returned" else {}
+        new_goods = {"items": [{"product_id": first, "quantity": 1}]} if param != "items" else {}
         body = {param: [{"sku": f"{shop.word}-1", "quantity": 1}], **new_goods}
         return Call(f"{url}/{path}", body, {f"{param}.sku": f"{shop.word}-2"}, read=url)
 
@@ -40,6 +41,7 @@ by_sku("fulfil_order", "fulfilment", ["payment"])
 by_sku("give_up_items", "cancellations", ["payment"])
 by_sku("return_items", "returns", ["payment", "fulfilment"])
 by_sku("exchange_items", "exchanges", ["payment", "fulfilment"], "returned")
+by_sku("swap_items", "swaps", ["payment"], "cancelled")
 
 
 @case("change_order")

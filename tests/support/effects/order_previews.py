@@ -16,7 +16,9 @@ def units(operation, shop):
     steps, path = (FULFILLED, "returns") if operation == "preview_return" else (PAID, "cancellations")
     url = f"{shop.order(items=lines, steps=steps)}/{path}/preview"
     vary = {"items.product_id": second, "items.quantity": 2, "items.line": 1, "items.unit_price": 30}
-    vary |= {"method": "CHEQUE"} | ({"refund": 3, "exchange_total": 5} if operation == "preview_return" else {})
+    vary |= {"method": "CHEQUE"} | (
+        {"refund": 3, "exchange_total": 5} if operation == "preview_return" else {"swap_total": 5}
+    )
     return [
         Call(url, {"items": [{"product_id": first, "quantity": 1}]}, vary | WRONG_UNIT),
         Call(url, {"items": [{"sku": f"{shop.word}-1", "quantity": 1}]}, {"items.sku": f"{shop.word}-2"}),

@@ -74,15 +74,16 @@ def list_products(shop):
     "change_and_refund",
     "make_sale",
     "exchange_items",
+    "swap_items",
     "return_without_order",
 )
 def unit(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), {"items.unit": Refused("g", "REQUEST_INVALID")})
 
 
-@shared_case("give_up_items", "return_items", "exchange_items")
+@shared_case("give_up_items", "return_items", "exchange_items", "swap_items")
 def unit_of_sold_items(operation, shop):
-    name = "returned.unit" if operation == "exchange_items" else "items.unit"
+    name = {"exchange_items": "returned.unit", "swap_items": "cancelled.unit"}.get(operation, "items.unit")
     return Call(*plain_call(operation, shop, shop.product(9)), {name: Refused("g", "REQUEST_INVALID")})
 
 

@@ -56,7 +56,9 @@ def write_promotion(operation, shop):
     ]
 
 
-@shared_case("place_order", "quote_order", "make_sale", "change_items", "change_and_refund", "exchange_items")
+@shared_case(
+    "place_order", "quote_order", "make_sale", "change_items", "change_and_refund", "exchange_items", "swap_items"
+)
 def ask_for_promotions(operation, shop):
     promote(shop, code="TEA")
     promote(shop, kind="spend", minimum=1)

@@ -31,6 +31,7 @@ def plain_call(operation, shop, product_id):
         "give_up_items": lambda: (f"{order(steps=PAID)}/cancellations", one),
         "return_items": lambda: (f"{order(steps=FULFILLED)}/returns", one),
         "exchange_items": lambda: (f"{order(steps=FULFILLED)}/exchanges", dearer | BY_CASH),
+        "swap_items": lambda: (f"{order(steps=PAID)}/swaps", {"cancelled": one["items"], "items": dearer["items"]}),
         "return_without_order": lambda: ("/returns", one | {"method": "CASH"}),
     }[operation]()
 
@@ -45,7 +46,9 @@ def shared_case(*operations):
     return register
 
 
-@shared_case("place_order", "quote_order", "make_sale", "change_items", "change_and_refund", "exchange_items")
+@shared_case(
+    "place_order", "quote_order", "make_sale", "change_items", "change_and_refund", "exchange_items", "swap_items"
+)
 def discounts(operation, shop):
     url, body = plain_call(operation, shop, shop.product(9))
     vary = {"discounts.percent": 20, "discounts.line": 0, "discounts.reason": "Staff"}
@@ -56,12 +59,14 @@ def discounts(operation, shop):
     ]
 
 
-@shared_case("quote_order", "make_sale", "change_and_refund", "exchange_items", "return_without_order")
+@shared_case("quote_order", "make_sale", "change_and_refund", "exchange_items", "swap_items", "return_without_order")
 def items(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), other_item(shop.product(9)) | {"items.unit_price": 6})
 
 
-@shared_case("make_sale", "pay_order", "give_up_items", "return_items", "exchange_items", "return_without_order")
+@shared_case(
+    "make_sale", "pay_order", "give_up_items", "return_items", "exchange_items", "swap_items", "return_without_order"
+)
 def till(operation, shop):
     shift = open_till(shop)
     return Call(*plain_call(operation, shop, shop.product(9)), {"till": shop.word}, read=shift)
@@ -86,20 +91,27 @@ def payment_from_a_balance(operation, shop):
     return [in_list, Call(url, body, vary | {"amount": 4, "tendered": 50})] if operation == "pay_order" else in_list
 
 
-@shared_case("give_up_items", "return_items", "exchange_items")
+@shared_case("give_up_items", "return_items", "exchange_items", "swap_items")
 def refund(operation, shop):
     first, second = shop.product(9), shop.product(9)
     lines = [
         {"product_id": one, "quantity": 2, "unit_price": price}
         for one, price in ((first, 20), (first, 30), (second, 20))
     ]
-    url = shop.order(items=lines, steps=PAID if operation == "give_up_items" else FULFILLED)
-    step = {"give_up_items": "cancellations", "return_items": "returns", "exchange_items": "exchanges"}[operation]
+    url = shop.order(items=lines, steps=PAID if operation in ("give_up_items", "swap_items") else FULFILLED)
+    step = {
+        "give_up_items": "cancellations",
+        "return_items": "returns",
+        "exchange_items": "exchanges",
+        "swap_items": "swaps",
+    }[operation]
     name, units = "items", {"line": 1, "unit_price": 30}
     if operation != "return_items":
         units |= {"product_id": second, "quantity": 2}
     if operation == "exchange_items":
         name, units = "returned", units | {"restock": False}
+    if operation == "swap_items":
+        name = "cancelled"
     vary = {f"{name}.{field}": value for field, value in units.items()}
     body = one_unit(second) | {name: one_unit(first)["items"]}
     return Call(f"{url}/{step}", body, vary | {"method": "CHEQUE", "gift_card": gift_card(shop)["code"]}, read=url)

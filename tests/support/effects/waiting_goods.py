@@ -45,6 +45,13 @@ def exchange(shop):
     return Call(f"{url}/exchanges", sold_out(shop) | {"returned": returned}, refused_without())
 
 
+@case("swap_items")
+def swap(shop):
+    url = shop.order(product_id := shop.product(3), steps=("payment",))
+    cancelled = [{"product_id": product_id, "quantity": 3}]
+    return Call(f"{url}/swaps", sold_out(shop) | {"cancelled": cancelled}, refused_without())
+
+
 @case("fulfil_order")
 def hand_over(shop):
     return Call(f"{shop.order(shop.product(0), steps=['payment'], **SHORT)}/fulfilment", SHORT, refused_without())

@@ -299,6 +299,23 @@ def give_up_for_an_order_of_the_same_product(shop):
     return Call(call.url, call.body | {"swap_to": new_order["order_id"]})
 
 
+@case("swap_items")
+def swap_for_the_same_and_another_product(shop):
+    call = give_up(shop)
+    url = call.url.removesuffix("/cancellations")
+    product_id = shop.send("GET", url)["lines"][0]["product_id"]
+    cancelled = units(product_id, quantity=2)["items"]
+    return Call(f"{url}/swaps", call.body | {"cancelled": cancelled} | units(product_id, shop.product(9), quantity=1))
+
+
+@case("set_address-swapped")
+def deliver_both_orders_of_a_swap(shop):
+    url = shop.order(product_id := shop.product(9), steps=sales.PAID)
+    one = units(product_id, quantity=1)
+    shop.send("POST", f"{url}/swaps", one | {"cancelled": one["items"]})
+    return Call(f"{url}/address", {"name": "Zoé Roy", "street": "8, rue Neuve", "city": "Laval"})
+
+
 @case("return_items")
 def return_items(shop):
     products = two_products(shop)

@@ -110,6 +110,12 @@ def exchange(shop):
     return read_prices(shop.exchange_for_basket(**({} if is_free else {"payments": [CARD]})))
 
 
+@PRICES.adapter("swap_items")
+def swap(shop):
+    former = shop.api.on(shop.api.place(shop.free_item, **shop.customer), "payment")
+    return read_prices(shop.api.on(former, "swaps", cancelled=[shop.free_item], **shop.basket)["new_order"])
+
+
 def has_list_prices(given):
     """Tell whether a basket has no price, discount or code of its own, which a repeated order would not get."""
     has_named_price = any("list_price" in line for line in given["lines"])

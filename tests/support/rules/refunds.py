@@ -80,12 +80,26 @@ has_no_reduction = without("discounts", "promotions")
 """A reduction may depend on the units that stay, which is a matter of pricing."""
 
 
-@REFUNDS.adapter("give_up_items", takes=has_no_reduction)
-def cancellations(shop):
+def place_and_pay(shop):
     order = shop.place()
     for tender in shop.list_tenders():
         order = shop.api.on(order, "payment", **tender)
-    return refund_in_turn(shop, order, lambda order, item: shop.api.on(order, "cancellations", items=[item]))
+    return order
+
+
+@REFUNDS.adapter("give_up_items", takes=has_no_reduction)
+def cancellations(shop):
+    return refund_in_turn(
+        shop, place_and_pay(shop), lambda order, item: shop.api.on(order, "cancellations", items=[item])
+    )
+
+
+@REFUNDS.adapter("swap_items", takes=has_no_reduction)
+def swaps_for_free_goods(shop):
+    def swap(order, item):
+        return shop.api.on(order, "swaps", cancelled=[item], items=[shop.free_item])["old_order"]
+
+    return refund_in_turn(shop, place_and_pay(shop), swap)
 
 
 def returns_all_at_once(given):

@@ -16,6 +16,6 @@ def list_paid_out(before, after):
     paid_out = Counter()
     for entry in after["entries"][len(before["entries"]) :]:
         is_real = entry["changes_card"] or "GIFT_CARD" not in (entry["method"] or "")
-        if entry["kind"] == "REFUND" and is_real and entry["reference"] != "Exchange":
+        if entry["kind"] == "REFUND" and is_real and entry["purpose"] is None:
             paid_out[entry["method"]] += Decimal(entry["amount"]) + Decimal(entry["rounding"])
     return dict(+paid_out)

@@ -132,7 +132,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("POST /gift-cards/{card_id}/code", "POST /gift-cards/{card_id}/voids", "GET /gift-cards/reports/balances"),
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),
         *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
-        *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "changes", "exchanges", "review")),
+        *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "changes", "exchanges", "review", "swaps")),
         *(f"POST /orders/{{order_id}}/{step}/preview" for step in ("cancellations", "changes", "repeat", "returns")),
         "PATCH /orders/{order_id}/payment",
         "GET /changes",
@@ -285,7 +285,10 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *("POST /stocks", "PUT /stocks/{product_id}", "POST /stocks/{product_id}/adjustments"),
         "POST /stocks/{product_id}/revaluations",
         *(f"{method} /orders/{{order_id}}" for method in ("PATCH", "DELETE")),
-        *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
+        *(
+            f"POST /orders/{{order_id}}/{step}"
+            for step in ("payment", "fulfilment", "returns", "cancellations", "swaps")
+        ),
         "PATCH /orders/{order_id}/payment",
         "PUT /orders/{order_id}/customer",
         *(f"{method} /orders/{{order_id}}/address" for method in ("PUT", "DELETE")),

@@ -2,8 +2,8 @@
 
 export { EquipmentView } from "./equipment/view.js";
 export { ExcessDepositDialog } from "./orders/excess-deposit.js";
+export { FormerSwap } from "./orders/former-swap.js";
 export { InterruptedStep } from "./orders/interrupted-step.js";
-export { UnfinishedSwap } from "./orders/swap-outcome.js";
 export { OrdersView } from "./orders/view.js";
 export { ShiftView } from "./shift/view.js";
 export { StockView } from "./stock-view.js";

@@ -24,7 +24,7 @@ import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 const t = texts("counter");
 const InterruptedStep = later("InterruptedStep");
-const UnfinishedSwap = later("UnfinishedSwap");
+const FormerSwap = later("FormerSwap");
 
 /** @param {Props} props */
 export function Waiting({ till }) {
@@ -153,7 +153,7 @@ export function Notices({ till }) {
     !till.isLocked && [
       h(RefusedMails, { till }),
       till.may("get_order") && listInterrupted().map((step) => h(InterruptedStep, { key: step.orderId, till, step })),
-      till.may("place_order") && till.swaps.unfinished.map((swap) => h(UnfinishedSwap, { key: swap.id, till, swap })),
+      till.may("place_order") && till.formerSwaps.map((swap) => h(FormerSwap, { key: swap.id, till, swap })),
       [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
     ],
     till.may("make_sale") &&

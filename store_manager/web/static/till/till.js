@@ -30,7 +30,6 @@ import { PartPayments } from "./offline/part-payments.js";
 import { PromotionsCopy } from "./offline/promotions-copy.js";
 import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
-import { Swaps } from "./offline/swaps.js";
 import { identityOfOrderNumber, isOrderNumber, isQuoteNumber } from "./scan/codes.js";
 
 /**
@@ -88,7 +87,9 @@ export class Till {
   });
   ownPartPayment = new OwnPartPayment(this, () => this.#saveTab());
   #swapDatabase = new Database(`${NAME}/swaps`, ["swaps"]);
-  swaps = new Swaps(this.#swapDatabase.table("swaps"), this.changed);
+  formerSwapTable = this.#swapDatabase.table("swaps");
+  /** What a till of version 1.5.0 has left unfinished. @type {import("./orders/former-swap.js").FormerSwap[]} */
+  formerSwaps = [];
   /** @type {Promise<boolean> | undefined} */
   #leavingSlip;
   cart = new Cart(this, () => this.#remember());
@@ -289,7 +290,7 @@ export class Till {
         this.promotions.open(),
         this.partPayments.read(),
         this.parking.read(),
-        this.swaps.read(),
+        this.formerSwapTable.all().then((stored) => (this.formerSwaps = stored)),
         this.lastKnown.open(),
       ]);
     } catch {
@@ -367,12 +368,7 @@ export class Till {
     const send = async () => {
       await this.#uploadRecords(() => this.code); // first, so that waiting sales get higher receipt numbers
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
-      await Promise.all([
-        this.outbox.send(options),
-        this.parking.read(),
-        this.swaps.read(),
-        this.ownPartPayment.followOtherTabs(),
-      ]);
+      await Promise.all([this.outbox.send(options), this.parking.read(), this.ownPartPayment.followOtherTabs()]);
       await sendWaitingMails(this);
       return adoption.status === "fulfilled";
     };

@@ -8,6 +8,7 @@ import { CORRECTIONS, listCorrections } from "../../shared/orders/corrections.js
 import { collected, OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { isReady } from "../../shared/orders/readiness.js";
+import { givenBack, worthOf } from "../../shared/orders/swap-links.js";
 import { call, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money, number } from "../../ui/formats.js";
@@ -97,7 +98,8 @@ const listOnAccount = (entries) =>
     .flat();
 
 /** @param {Order} order */
-function figuresOf({ lines, status, total, paid, paid_back, due, currency, entries }) {
+function figuresOf(order) {
+  const { lines, status, paid, due, currency, entries } = order;
   // An offline sale counts as paid in full, whatever its till has collected.
   const payments = entries.filter((entry) => entry.kind !== "REFUND").map(collected);
   const charged = sum(listOnAccount(entries).map(collected));
@@ -106,11 +108,12 @@ function figuresOf({ lines, status, total, paid, paid_back, due, currency, entri
   /** @param {string} label @param {string} amount */
   const figure = (label, amount) => ({ label, value: money(amount, currency) });
   return [
-    lines.length > 0 && figure(orders("total"), total),
+    lines.length > 0 && figure(orders("total"), worthOf(order)),
     lines.length > 0 && (charged === 0n || Number(taken) > 0) && figure(records("paid"), taken),
     charged > 0n && figure(orders("method_STORE_ACCOUNT"), decimalOf(charged)),
     status === "CONFIRMED" && figure(orders("due"), due),
-    Number(paid_back) > 0 && figure(orders("paid_back"), paid_back),
+    Number(order.carried_over) > 0 && figure(orders("carried_over"), order.carried_over),
+    givenBack(order) > 0n && figure(orders("paid_back"), decimalOf(givenBack(order))),
     lines.length > 0 && { label: orders("items"), value: number(itemCount) },
   ];
 }

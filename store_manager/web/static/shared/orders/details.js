@@ -16,8 +16,7 @@ import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, lateMark, Readiness } from "./readiness.js";
 import { excessIn, zeroPayment } from "./refunds.js";
-import { SwapLinks } from "./swap-links.js";
-import { swappedWith } from "./swaps.js";
+import { givenBack, SwapLinks } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Line, Order } from "./refunds.js" */
@@ -123,7 +122,8 @@ function drawTotals(order) {
     order.tax_exemption !== null && [t("exemption"), order.tax_exemption],
     [t("total"), money(order.total, order.currency), true],
     Boolean(zeroPayment(order)) && row(t("deposit_so_far"), order.paid),
-    Number(order.paid_back) > 0 && row(t("paid_back"), order.paid_back),
+    Number(order.carried_over) > 0 && row(t("carried_over"), order.carried_over),
+    givenBack(order) > 0n && row(t("paid_back"), decimalOf(givenBack(order))),
     order.status === "CONFIRMED" && Number(order.paid) > 0 && [t("due"), money(order.due, order.currency), true],
   ]);
 }
@@ -132,11 +132,12 @@ function drawTotals(order) {
 const drawExcess = (excess) =>
   excess > 0n && h("span", { class: "small" }, texts("payment")("excess_of", { amount: moneyOf(excess) }));
 
-/** The store credit of a swap only carries money between its orders. @param {Schema<"OrderEntry">} entry */
+/** The store credit of a swap or an exchange only carries money between its orders. @param {Schema<"OrderEntry">} entry */
 function nameEntry(entry) {
-  const number = swappedWith(entry);
-  if (number) {
-    return t(entry.kind === "PAYMENT" ? "paid_from_order" : "moved_to_order", { number });
+  const { kind, method, purpose, linked_order_number: number } = entry;
+  if (purpose && method === "STORE_CREDIT") {
+    const other = number && t(kind === "PAYMENT" ? "paid_from_order" : "moved_to_order", { number });
+    return [t(`purpose_${purpose}`), other].filter(Boolean).join(" · ");
   }
   const parts = [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference];
   return parts.filter(Boolean).join(" · ");

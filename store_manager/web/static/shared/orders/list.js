@@ -10,6 +10,7 @@ import { texts } from "../../ui/texts.js";
 import { CustomerName, isSale, nameLines, shorten, statusMark } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { goodsMark, isOpen, lateMark } from "./readiness.js";
+import { worthOf } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Pages } from "../../ui/loading.js" */
@@ -104,7 +105,7 @@ const markOf = (order) =>
     : statusMark(order);
 
 /** A return without an order has only a refund. @param {Order} order */
-const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
+const totalOf = (order) => money(order.lines.length ? worthOf(order) : `-${order.refunded}`, order.currency);
 
 /** @param {Order} order */
 export const marksOf = (order) =>

@@ -93,6 +93,6 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
       [t("deposit_so_far"), money(order.paid)],
       [t("new_total"), money(total), true],
     ]),
-    hasRefund && h(RefundMethod, { order, form }),
+    hasRefund && h(RefundMethod, null),
   );
 }

@@ -136,7 +136,7 @@ export function useCustomerOf({ user_id }, cart) {
  * @param {Order["entries"]} added
  */
 function entriesOfExchange(added) {
-  const own = added.filter(({ reference }) => reference === "Exchange").at(-1) ?? added.at(-1);
+  const own = added.filter(({ purpose }) => purpose === "EXCHANGE").at(-1) ?? added.at(-1);
   return added.filter(({ at }) => at === own?.at);
 }
 
@@ -144,7 +144,7 @@ function entriesOfExchange(added) {
 const isDue = (preview) => Number(preview?.due) > 0;
 
 /** Tell whether an exchange leaves something to pay back. @param {Preview} preview */
-const paysBack = (preview) => Number(preview?.refund) > Number(preview?.total);
+export const paysBack = (preview) => Number(preview?.refund) > Number(preview?.total);
 
 /** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
 export function Exchange({ till, order, onEnd }) {
@@ -293,7 +293,7 @@ export function Exchange({ till, order, onEnd }) {
       h(Rewards, { till, cart }),
       h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
       values,
-      paysBack(preview.figures) && h(RefundMethod, { order, form }),
+      paysBack(preview.figures) && h(RefundMethod, null),
     ),
     isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
   ]);

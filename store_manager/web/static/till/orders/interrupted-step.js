@@ -28,12 +28,15 @@ async function findOutcome({ orderId, before, newNumber }, till) {
     return placed ? { orderId: placed.order_id, sentences: [t("new_order_number", { number: newNumber })] } : null;
   }
   const order = await call("GET", "/orders/{order_id}", { path: { order_id: orderId }, quiet: true });
-  const hasMoved = order.returns.length > before.returns || (before.ends && !isOpen(order));
   // The step has named the order's version, so only the very next change can be its own.
   const first = order.entries[before.entries];
+  const hasEnded = first ? !isOpen(order) : order.status === "CANCELLED";
+  const hasMoved = order.returns.length > before.returns || (before.ends && hasEnded);
   const isOwn = !first || (first.till === till && (first.kind === "REFUND" || !Number(first.amount)));
   const entries = order.entries.slice(before.entries).filter(({ at }) => at === first.at);
-  return hasMoved && isOwn ? { orderId, sentences: moneyToGive(order, entries) } : null;
+  const { linked_order_id: id, linked_order_number: number } = entries.find(({ purpose }) => purpose) ?? {};
+  const sentences = [...(number ? [t("new_order_number", { number })] : []), ...moneyToGive(order, entries)];
+  return hasMoved && isOwn ? { orderId: id ?? orderId, sentences } : null;
 }
 
 /** @param {{ till: import("../till.js").Till, step: SentStep }} props */

@@ -9,6 +9,7 @@ import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, locationMark, orderTitle, statusMark, unitsOf } from "../../shared/orders/labels.js";
 import { isReady } from "../../shared/orders/readiness.js";
 import { excessDepositRefunds } from "../../shared/orders/refunds.js";
+import { givenBack, worthOf } from "../../shared/orders/swap-links.js";
 import { call, newKey, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money } from "../../ui/formats.js";
@@ -126,15 +127,6 @@ export function OrderPage({ till, id, deposit }) {
 
   const onCancel = () => end(null);
 
-  // A swap may end on another page than the one that shows its outcome.
-  const { ended } = till.swaps;
-  useEffect(() => {
-    if (ended?.orderId === id) {
-      till.swaps.ended = undefined;
-      end(ended.outcome);
-    }
-  }, [ended]);
-
   /** @param {Order} order */
   function drawPayment(order) {
     // Only an order's last payment can have a rounding, so a deposit is the cash that was really taken.
@@ -167,11 +159,11 @@ export function OrderPage({ till, id, deposit }) {
       return [h(PaneHead, head), h(Exchange, { till, order, onEnd: end })];
     }
     if (step === "swap") {
-      return [h(PaneHead, head), h(Swap, { till, order, onLeave: () => setStep(null) })];
+      return [h(PaneHead, head), h(Swap, { till, order, onEnd: end })];
     }
     // An outcome offers its own receipt.
     const isOffered = (/** @type {OrderAction} */ { name }) => name !== "print_receipt" || !outcome?.receipts?.length;
-    const actions = till.swaps.involve(order) ? [] : listActions(till, order, setStep);
+    const actions = listActions(till, order, setStep);
     const { next, frequent, rare } = arrange(actions.filter(isOffered));
     const nextPane = [
       outcome && drawOutcome(outcome),
@@ -250,9 +242,9 @@ function drawBalance(order) {
     return [keyFigure(t("due"), format(due)), Number(paid) > 0 && note(deposit)];
   }
   // The excess of a deposit was never a part of the total.
-  const ofTotal = unitsOf(paid_back) - sum(excessDepositRefunds(order).map(({ amount }) => unitsOf(amount)));
+  const ofTotal = givenBack(order) - sum(excessDepositRefunds(order).map(({ amount }) => unitsOf(amount)));
   return [
-    keyFigure(t(status === "PAID" ? "became_PAID" : "total"), format(total)),
+    keyFigure(t(status === "PAID" ? "became_PAID" : "total"), format(worthOf(order))),
     ofTotal > 0n && note(`${t("paid_back")} ${format(decimalOf(ofTotal))}`),
   ];
 }

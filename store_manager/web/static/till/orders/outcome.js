@@ -4,7 +4,6 @@ import { CreditNoteButton } from "../../shared/invoices.js";
 import { collected } from "../../shared/orders/details.js";
 import { methodKey, methodName, moneyOf } from "../../shared/orders/labels.js";
 import { printReceipt } from "../../shared/orders/printing.js";
-import { SWAP_TO } from "../../shared/orders/swaps.js";
 import { money } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -31,9 +30,7 @@ export function moneyToGive(order, entries) {
   /** @type {Map<string, bigint>} */
   const refunds = new Map();
   // The credit of an exchange or a swap is spent at once.
-  const isSpent = (/** @type {string | null} */ reference) =>
-    reference === "Exchange" || reference?.startsWith(SWAP_TO);
-  for (const entry of entries.filter((one) => one.kind === "REFUND" && !isSpent(one.reference))) {
+  for (const entry of entries.filter((one) => one.kind === "REFUND" && !one.purpose)) {
     const method = methodKey(entry.method);
     if (method === "STORE_POINTS" && entry.changes_card && !inPoints.includes(entry.payment ?? 0)) {
       kept -= collected(entry);

@@ -9,21 +9,13 @@ import {
   methodKey,
   methodName,
   methodOptions,
-  moneyOf,
   nameUnits,
   orderTitle,
   ownMethods,
-  places,
   unitsOf,
 } from "../../shared/orders/labels.js";
 import { findRepeatedNote, noteNames, splitByNote } from "../../shared/orders/line-notes.js";
-import {
-  correctedEntries,
-  redirect,
-  splitByMethod,
-  unitsToHandOver,
-  unitsToReturn,
-} from "../../shared/orders/refunds.js";
+import { correctedEntries, unitsToHandOver, unitsToReturn } from "../../shared/orders/refunds.js";
 import { referenceField } from "../../shared/payment-reference.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -31,13 +23,11 @@ import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { money, parseMoney } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
-import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
-import { keptForPoints } from "./spent-points.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
 
 /** @import { Order, Units } from "../../shared/orders/refunds.js" */
@@ -53,40 +43,6 @@ import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPac
  */
 
 const t = texts("orders");
-
-/**
- * Say what will be paid back by which method, and what is kept for spent points: as `sentences` and as a `notice`.
- * @param {Order} order @param {import("./spent-points.js").Payback} payback @param {string} method
- */
-export function usePayback(order, payback, method) {
-  const { user_id, points } = order;
-  const { data } = useLoad(
-    async () =>
-      user_id && points.earned > 0 && may("get_points")
-        ? call("GET", "/users/{user_id}/points", { path: { user_id }, quiet: true })
-        : null,
-    [user_id, points.earned, points.taken_back],
-  );
-  const { refund, credit = 0n } = payback;
-  if (refund <= 0n) {
-    return { sentences: [t("nothing_to_pay_back")], notice: h(Notice, null, t("nothing_to_pay_back")) };
-  }
-  const kept = data ? keptForPoints(order, payback, BigInt(data.points - data.missing), places()) : 0n;
-  // The store refunds points first, then keeps its part of the newest payments.
-  const inPoints = splitByMethod(order, refund, places(), credit).get("STORE_POINTS") ?? 0n;
-  const inMoney = splitByMethod(order, refund - inPoints - (kept ?? 0n), places(), credit + inPoints + (kept ?? 0n));
-  const asPaid = new Map(inPoints ? [["STORE_POINTS", inPoints], ...inMoney] : inMoney);
-  const parts = method ? redirect(asPaid, refund - (kept ?? 0n), method) : asPaid;
-  const paid = [...parts].map(([way, part]) => t("to_pay_back", { amount: moneyOf(part), method: methodName(way) }));
-  const notes = kept === 0n ? [] : [kept ? t("kept_for_points", { amount: moneyOf(kept) }) : t("may_keep_for_points")];
-  const notice = h(
-    Notice,
-    { kind: "warn" },
-    paid.map((text) => h("p", null, h("strong", null, text))),
-    notes.map((text) => h("p", null, text)),
-  );
-  return { sentences: [...paid, ...notes], notice };
-}
 
 /** Return what a manager approves of a step. @param {Order} order @param {Units[]} chosen @param {string[]} sentences */
 export const summaryOf = (order, chosen, sentences) => [
@@ -192,7 +148,7 @@ export function Return({ order, till, location, finish, onCancel }) {
     },
     h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true }),
     h(RestockField, { form }),
-    h(RefundMethod, { order, form }),
+    h(RefundMethod, null),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
   );
 }
@@ -223,7 +179,7 @@ export function Refund({ order, till, location, finish, onCancel }) {
     Form,
     { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: preview.notice },
     h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
-    h(RefundMethod, { order, form }),
+    h(RefundMethod, null),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
   );
 }
@@ -293,7 +249,7 @@ export function Cancellation({ order, till, finish, onCancel }) {
         max: order.paid,
         hint: isLowered ? t("fee_nearest", { fee: money(nearestFee) }) : t("fee_hint", { paid: money(order.paid) }),
       }),
-    Number(order.paid) > 0 && h(RefundMethod, { order, form }),
+    Number(order.paid) > 0 && h(RefundMethod, null),
   );
 }
 

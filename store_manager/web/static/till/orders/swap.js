@@ -1,32 +1,46 @@
-// The step in which paid goods that have not left are swapped for others. `swap-steps.js` has its calls.
+// The step in which paid goods that have not left are swapped for others, by one request.
 
 import { sum } from "../../shared/amounts.js";
-import { decimalOf, figures, moneyOf, places, unitsOf } from "../../shared/orders/labels.js";
-import { refundFor, splitByMethod, unitsToHandOver, unpacked } from "../../shared/orders/refunds.js";
-import { Refused, Unanswered } from "../../ui/api.js";
+import { openDrawerFor } from "../../shared/equipment/drawer.js";
+import { targetOf } from "../../shared/orders/corrections.js";
+import { figures, moneyOf, unitsOf } from "../../shared/orders/labels.js";
+import { unitsToHandOver, unpacked } from "../../shared/orders/refunds.js";
+import { callOnce, Refused, serverNow } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Form, useForm } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { useCart } from "../basket/cart-lines.js";
 import { Rewards } from "../basket/rewards.js";
 import { refresh } from "../checkout.js";
+import { awaitStep, noteStep } from "../offline/sent-steps.js";
 import { DiscountDialog } from "../sale-dialogs.js";
 import { useScanField } from "../scan/scan-field.js";
 import { sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
-import { contentsOfCart, drawCart, nameGoods, nameTotal, requireGoods, useCustomerOf, withTiles } from "./goods.js";
+import {
+  contentsOfCart,
+  drawCart,
+  nameGoods,
+  nameTotal,
+  paysBack,
+  requireGoods,
+  useCustomerOf,
+  withTiles,
+} from "./goods.js";
+import { carryOutcome, outcomeOf } from "./outcome.js";
+import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
-import { summaryOf, usePayback } from "./steps.js";
-import { showEnd, showTop } from "./swap-outcome.js";
-import { planSwap, runSwap } from "./swap-steps.js";
+import { summaryOf } from "./steps.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
 
 /** @import { Order, Units } from "../../shared/orders/refunds.js" */
 /** @import { Flag, Shortage } from "../shortages.js" */
 /** @import { Till } from "../till.js" */
+/** @import { Outcome } from "./outcome.js" */
 
 const t = texts("orders");
 
@@ -36,15 +50,20 @@ function isMadeUpBy(chosen, { product_id, requested, available }) {
   return requested - available <= sum(freed.map(({ quantity }) => BigInt(quantity)));
 }
 
-/** Tell whether some of a refund is money, and not points or the account. @param {Order} order @param {bigint} refund @param {bigint} credit */
-const paysMoneyBack = (order, refund, credit) =>
-  refund > 0n &&
-  [...splitByMethod(order, refund, places(), credit).keys()].some(
-    (method) => method !== "STORE_POINTS" && method !== "STORE_ACCOUNT",
-  );
+/** Open the new order with the outcome. @param {Order} before @param {import("../../ui/api.js").Schema<"Swap">} done */
+function showSwapped(before, { old_order, new_order }) {
+  openDrawerFor(old_order.entries.slice(before.entries.length));
+  const refunded = outcomeOf(t("swapped"), old_order, before.entries.length);
+  const receipts = [
+    ...(outcomeOf("", new_order, 0).receipts ?? []),
+    ...(refunded.receipts ?? []).map((receipt) => ({ ...receipt, label: t("swap_print_refund") })),
+  ];
+  carryOutcome(new_order.order_id, { ...refunded, receipts });
+  go("orders", new_order.order_id);
+}
 
-/** @param {{ till: Till, order: Order, onLeave: () => void }} props */
-export function Swap({ till, order, onLeave }) {
+/** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
+export function Swap({ till, order, onEnd }) {
   const cart = useCart(till);
   const hasOneLine = order.lines.filter((line) => unitsToHandOver(line) > 0).length === 1;
   const form = useForm({ ...(hasOneLine && typedUnits(order, unitsToHandOver)), method: "" });
@@ -52,52 +71,43 @@ export function Swap({ till, order, onLeave }) {
   useScanField(till, { label: t("scan_new"), cart });
   useCustomerOf(order, cart);
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
-  const credit = refundFor(order, chosen, places());
-  const total = unitsOf(cart.total);
-  const due = total - credit;
-  const hasMethod = paysMoneyBack(order, -due, total);
-  const method = hasMethod ? form.values.method : "";
-  const payback = usePayback(order, { refund: -due, chosen, credit: total }, method);
+  const cancelled = chosen.map(namedLine);
+  const method = form.values.method || undefined;
+  const asked = { items: cancelled, swap_total: cart.total, method };
+  const preview = usePreview(order, "cancellations", chosen.length > 0 ? asked : null);
+  const { refund = "0", due = "0" } = preview.figures ?? {};
   useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
 
-  /** Throws the refusal if the clerk can mend its cause in this form. @param {Flag} flag @returns {Promise<void>} */
+  /** @param {Flag} flag */
   async function send(flag) {
-    const goods = { ...cart.request(), location: till.namedLocation, ...flag };
+    const planned = await preview.settle();
+    const { items, discounts = [], expected_total, apply_promotions, promotion_codes } = cart.request();
     const summary = summaryOf(order, chosen, [
       t("in_exchange", { items: nameGoods(cart).join(", ") }),
-      ...(goods.discounts ?? []).map(
-        ({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`,
-      ),
-      ...(due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : payback.sentences),
+      ...discounts.map(({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`),
+      ...(planned && Number(planned.due) > 0
+        ? [t("to_pay", { amount: money(planned.due) })]
+        : describePayback(planned)),
     ]);
-    const cancellation = { items: chosen.map(namedLine), method: method || undefined, expected_due: decimalOf(total) };
-    const swap = planSwap(order, { goods, cancellation, till: till.code, places: places(), summary });
-    const result = await cart.hold(() => till.swaps.begin(swap, runSwap)).catch(leaveIfUnfinished);
-    if (!result) {
-      return;
-    }
-    if (result.isSwapped || result.leftOver || !(result.cause instanceof Refused)) {
-      return showEnd(till, swap, result);
-    }
-    const { code, problem } = result.cause;
-    // The old order holds its units until the new one is placed, so the new one waits for them for a moment.
-    const shortages = /** @type {Shortage[]} */ (problem.lines ?? []);
-    if (code === "STOCK_SHORT" && !flag.allow_short && shortages.every((one) => isMadeUpBy(chosen, one))) {
-      return send({ allow_short: true });
+    const goods = { items, discounts, expected_total, apply_promotions, promotion_codes, ...flag };
+    const body = { ...goods, cancelled, method, till: till.code };
+    const { order_id: orderId, number, entries, returns } = order;
+    const before = { entries: entries.length, returns: returns.length, ends: true };
+    noteStep(orderId, { orderId, number, at: serverNow(), label: t("step_swap"), before });
+    const request = callOnce("POST", "/orders/{order_id}/swaps", { ...targetOf(order), body, summary });
+    showSwapped(order, await awaitStep(orderId, request));
+  }
+
+  /** @param {unknown} error */
+  async function handleRefusal(error) {
+    const code = error instanceof Refused && error.code;
+    if (code === "VERSION_STALE" || code === "IDEMPOTENCY_KEY_SPENT") {
+      return onEnd({ kind: "bad", sentences: [t(code === "VERSION_STALE" ? "swap_changed" : "swap_dropped")] });
     }
     if (code === "TOTAL_CHANGED") {
       await refresh(till, cart);
     }
-    throw result.cause;
-  }
-
-  /** The till's notice offers to finish it. @param {unknown} error */
-  function leaveIfUnfinished(error) {
-    if (!(error instanceof Unanswered || error instanceof Refused)) {
-      throw error instanceof DOMException ? new Mistake(texts("counter")("no_storage")) : error;
-    }
-    onLeave();
-    showTop(till);
+    throw error;
   }
 
   async function onSubmit() {
@@ -106,10 +116,11 @@ export function Swap({ till, order, onLeave }) {
     }
     requireGoods(cart);
     const shortages = cart.shortages.filter((one) => !isMadeUpBy(chosen, one));
-    await sendAllowingShort({ till, cart, action: "order" }, send, shortages);
+    const sendHeld = (/** @type {Flag} */ flag) => cart.hold(() => send(flag));
+    await sendAllowingShort({ till, cart, action: "order" }, sendHeld, shortages).catch(handleRefusal);
   }
 
-  const toPay = h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })));
+  const toPay = h(Notice, null, h("strong", null, t("to_pay", { amount: money(due) })));
   return withTiles(till, cart, [
     h(
       Form,
@@ -117,19 +128,19 @@ export function Swap({ till, order, onLeave }) {
         form,
         submit: t("swap_now"),
         onSubmit,
-        onCancel: onLeave,
-        summary: !cart.isEmpty && (due > 0n ? toPay : payback.notice),
+        onCancel: () => onEnd(null),
+        summary: !cart.isEmpty && (Number(due) > 0 ? toPay : preview.notice),
         contents: `${contentsOf(chosen)} ${contentsOfCart(cart)}`,
       },
       h("h3", null, t("swap_out")),
       h(UnitFields, { order, form, available: unitsToHandOver }),
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
-      h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
-      hasMethod && !cart.isEmpty && h(RefundMethod, { order, form }),
+      h(ExchangeDiscount, { till, cart, chosen, credit: unitsOf(refund), onOpen: () => setDiscounting(true) }),
+      (paysBack(preview.figures) || method) && !cart.isEmpty && h(RefundMethod, null),
       figures([
         [nameTotal(cart, "new_value"), money(cart.total)],
-        [t("swap_value"), moneyOf(-credit)],
+        [t("swap_value"), moneyOf(-unitsOf(refund))],
       ]),
       h(Rewards, { till, cart }),
     ),

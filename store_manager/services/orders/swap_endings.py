@@ -1,0 +1,86 @@
+"""Ends a swap in one request, from what its two orders store. The request, its repeat and recovery all do that here.
+
+Invariant: the cancellation in the old order decides, and only on the `old_version` that the new order names. So once
+the old order has another version without that cancellation, the swap can never be decided.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import uuid5
+
+from store_manager import clocks
+from store_manager.dao import orders as order_rows
+from store_manager.errors import InsufficientBalance, OrderStateConflict, RequestInvalid
+from store_manager.models.link_references import SWAP_FROM
+from store_manager.models.order_money import EntryKind, Link, Purpose
+from store_manager.models.orders import OrderStatus
+from store_manager.services.access import callers
+from store_manager.services.orders import exchanges, lifecycle, links, settling
+from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
+
+if TYPE_CHECKING:
+    from store_manager.models.orders import Order
+
+
+def is_decided(old_order: Order, new_order: Order) -> bool:
+    """Tell whether the old order has the cancellation. It has the request's key, which is the new order's id."""
+    step_keys = [*old_order.head.step_keys.values(), *(handover.step_key for handover in old_order.handovers)]
+    return any((step_key or "").startswith(str(new_order.head.order_id)) for step_key in step_keys)
+
+
+def prevent(new_order: Order) -> bool:
+    """Make sure that a swap is never decided, and return True. Return False if it is decided already. Idempotent."""
+    while old_order := order_rows.find(new_order.head.old_order_id, serial=True):
+        if is_decided(old_order, new_order):
+            return False
+        if old_order.head.version != new_order.head.old_version or order_rows.fence(old_order):
+            break
+    return True
+
+
+def lacks_payment(order: Order) -> bool:
+    """Tell whether an order is the confirmed new order of a swap in one request, and may still lack its refund."""
+    is_open = order.head.old_order_id is not None and order.head.status == OrderStatus.CONFIRMED
+    return is_open and not any(entry.link for entry in order.entries)
+
+
+def complete(new_order: Order) -> Order:
+    """Confirm the new order of a decided swap, pay it with the refund, and return it. Idempotent."""
+    while new_order.head.status == OrderStatus.PENDING:
+        by = new_order.name_for(OrderStatus.PENDING)
+        confirmed = order_rows.change_status(new_order, OrderStatus.CONFIRMED, at=clocks.now(), by=by, settled=True)
+        new_order = confirmed or lifecycle.get(new_order.head.order_id, serial=True)
+    if not lacks_payment(new_order):
+        return settling.ensure_settled(new_order)
+    # If the customer has spent the refund meanwhile, or a colleague has ended the order, the customer keeps its value.
+    with suppress(InsufficientBalance, OrderStateConflict, RequestInvalid):
+        return _pay(new_order)
+    return lifecycle.get(new_order.head.order_id, serial=True)
+
+
+def _pay(new_order: Order) -> Order:
+    """Pay in the name and at the till of the cancellation. After a crash, a colleague may have taken a deposit."""
+    order_id = new_order.head.order_id
+    old_order = order_rows.find(new_order.head.old_order_id, serial=True)
+    if old_order is None:  # a restore has lost it
+        return new_order
+    settling.ensure_settled(old_order)
+    refunds = links.list_linked(old_order.entries, EntryKind.REFUND, order_id)
+    owner_id = old_order.head.user_id or old_order.head.order_id
+    link = Link(Purpose.SWAP, old_order.head.order_id)
+    tenders = []
+    due = new_order.due
+    for tender in exchanges.plan_payments_from(refunds, owner_id, link, SWAP_FROM + old_order.number):
+        if amount := min(tender.amount or due, due):
+            tenders.append(replace(tender, amount=amount))
+            due -= amount
+    if new_order.due and not tenders:  # the former goods were free
+        return new_order
+    key = IdempotencyKey(uuid5(order_id, "payment"), "swap", timedelta(0))
+    with callers.acting_for(new_order.name_for(OrderStatus.PENDING)):
+        return lifecycle.pay(order_id, *tenders or [Tender()], key=key, till=refunds[0].till if refunds else None)

@@ -1,0 +1,178 @@
+"""A swap in one request: it happens wholly, or not at all.
+
+It is the placing of the new order, with one more step before its confirmation: the cancellation of the old units. So
+the intent of that placing leads recovery to it. Before the cancellation, recovery rejects the new order. After it,
+recovery confirms and pays the new order (`swap_endings`).
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import uuid4
+
+from store_manager.dao import order_addresses as address_rows
+from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OutcomeUnknown, StoreError
+from store_manager.models.orders import OrderStatus
+from store_manager.services.access import approvals
+from store_manager.services.documents import promises
+from store_manager.services.indexes import order_listings, sales_sums
+from store_manager.services.orders import (
+    baskets,
+    crash_recovery,
+    exchanges,
+    fulfilments,
+    lifecycle,
+    pending,
+    placing,
+    settling,
+    swap_endings,
+    swaps,
+)
+from store_manager.services.orders.baskets import FIRST_VERSION
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
+from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.operations import Balance
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from uuid import UUID
+
+    from store_manager.models.orders import Order
+    from store_manager.services.orders.baskets import Basket, Draft
+    from store_manager.services.orders.payment_entries import Tender
+    from store_manager.services.orders.refunds import ReturnedItem
+
+
+@dataclass(frozen=True)
+class Wish:
+    """The paid units that a customer no longer wants, and the basket in their place. `refund_methods` get any rest."""
+
+    cancelled: Sequence[ReturnedItem]
+    basket: Basket
+    refund_methods: Sequence[Tender] = ()
+    till: str | None = None
+
+
+class Swap(NamedTuple):
+    """The order whose units were cancelled, and the one that replaces them."""
+
+    old_order: Order
+    new_order: Order
+
+
+def swap(order_id: UUID, wish: Wish, version: int | None = None, key: IdempotencyKey | None = None) -> Swap:
+    """Replace paid units by a new order with the same customer, location and details, once for each key.
+
+    What the new order costs more stays due. Raises `UpgradeUnfinished`, and as `placing.place` and `give_up`.
+    """
+    upgrades.require_finished("A swap in one request")
+    key = key or IdempotencyKey(uuid4(), "", timedelta(0))
+    old_order = lifecycle.get(order_id, serial=True)
+    # 1. Write the PENDING new order, once both orders are planned without a refusal.
+    make_draft = partial(_draft, old_order, wish, version)
+    new_order = placing.submit(
+        make_draft, key, address=address_rows.find_of(old_order), own_decide=partial(_decide, wish, key)
+    )
+    # 4. Confirm the new order, and pay it with the refund.
+    new_order = swap_endings.complete(new_order)
+    return Swap(settling.ensure_settled(lifecycle.get(order_id, serial=True)), new_order)
+
+
+def _draft(old_order: Order, wish: Wish, version: int | None, order_id: UUID, at: datetime) -> Draft:
+    """Return the new order. It raises what the cancellation would raise, and writes nothing of its own."""
+    head = old_order.head
+    check_version(head.version, version)
+    lifecycle.require_changeable(old_order)
+    approvals.require_unchanged("order", head.updated_at)
+    settling.ensure_settled(old_order)
+    swaps.require_paid(old_order)
+    with exchanges.naming_items("cancelled"):
+        chosen = fulfilments.choose_cancelled(old_order, wish.cancelled)
+    draft = baskets.draft(_take_over_details(wish.basket, old_order), order_id, at)
+    new_order = draft.order.replace(old_order_id=head.order_id, old_version=head.version)
+    stamp = fulfilments.make_stamp(wish.till, None)
+    ways = [*swaps.plan_ways(new_order, old_order, chosen, stamp), *wish.refund_methods]
+    fulfilments.plan_giving_up(old_order, chosen, stamp, ways)
+    if freed := swaps.count_freed(chosen, new_order):
+        new_order = new_order.replace(promises=[tuple(one) for one in promises.take_over(new_order, old_order, freed)])
+    if old_order.has_address:  # if a restore has lost the address, the new order asks for it too
+        new_order = new_order.replace(address_id=uuid4())
+    return draft._replace(order=new_order)
+
+
+def _take_over_details(basket: Basket, old_order: Order) -> Basket:
+    head = old_order.head
+    _, user = baskets.read_references(replace(basket, items=(), user_id=head.user_id))
+    return replace(
+        basket,
+        user_id=head.user_id if user else None,
+        location=old_order.location,
+        note=head.note,
+        pickup_at=head.pickup_at,
+        reference=head.reference,
+    )
+
+
+def _decide(wish: Wish, key: IdempotencyKey, new_order: Order) -> Order:
+    """Do steps 2 and 3, and return the new order. Several calls may do so; the first write to the old order decides."""
+    head = new_order.head
+    again = partial(_decide, wish, key)
+    old_order = lifecycle.get(head.old_order_id, serial=True)
+    if swap_endings.is_decided(old_order, new_order):
+        key.mark_replayed()
+        return new_order
+    try:
+        check_version(old_order.head.version, head.old_version)
+        # 2. Reserve the new goods, and list their order.
+        short = _reserve(new_order, old_order, wish)
+        if not short:
+            order_listings.add(new_order)
+            sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
+            # 3. Cancel the old units. From here on they are swapped.
+            fulfilments.give_up(
+                head.old_order_id,
+                wish.cancelled,
+                refund_methods=wish.refund_methods,
+                prepare_swap=partial(swaps.plan_ways, new_order),
+                till=wish.till,
+                version=head.old_version,
+                key=key,
+            )
+            return new_order
+    except DatabaseUnavailable, OutcomeUnknown:
+        raise
+    except StoreError as refusal:
+        crash_recovery.finish_placing(head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
+        try:
+            return pending.resume(new_order, again)
+        except OrderGivenUp:
+            raise refusal from None
+    is_only_call = head.version == FIRST_VERSION  # a call that takes over moves the version on
+    if is_only_call or swap_endings.prevent(new_order):
+        return pending.reject(new_order, short, again)
+    return new_order
+
+
+def _reserve(new_order: Order, old_order: Order, wish: Wish) -> list[reservations.ShortProduct]:
+    """Reserve the new goods, and return the short ones. The units that the cancellation frees count as available."""
+    demand, location = new_order.stock_demand, new_order.location
+    freed = swaps.count_freed(fulfilments.choose_cancelled(old_order, wish.cancelled), new_order)
+    stocks = balances.find_many(freed, location) if freed else {}
+    covered = {
+        product_id: demand[product_id]
+        for product_id, units in freed.items()
+        if demand[product_id] <= units + Balance.of(stocks.get(product_id)).available
+    }
+    others = {product_id: units for product_id, units in demand.items() if product_id not in covered}
+    reserve = partial(
+        reservations.reserve,
+        new_order.head.order_id,
+        made_by=new_order.name_for(OrderStatus.PENDING),
+        location=location,
+    )
+    return reserve(others, allow_short=wish.basket.allow_short) or reserve(covered, allow_short=True)
