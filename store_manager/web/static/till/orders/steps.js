@@ -6,6 +6,7 @@ import { allows } from "../../shared/orders/allowed.js";
 import { NoteField, targetOf } from "../../shared/orders/corrections.js";
 import {
   decimalOf,
+  keepsExcess,
   methodKey,
   methodName,
   methodOptions,
@@ -261,24 +262,33 @@ export function Correction({ order, finish, onCancel }) {
   const [first] = entries;
   const { data: account } = useLoad(() => findAccount(order.user_id), []);
   /** @param {typeof first} entry */
-  const describe = ({ kind, amount, method }) => `${t(`entry_${kind}`)} · ${money(amount)} · ${methodName(method)}`;
-  const form = useForm({ entry: String(first.number), method: methodKey(first.method) === "CASH" ? "CARD" : "CASH" });
+  const isVoucher = ({ kind, method }) => kind === "PAYMENT" && keepsExcess(methodKey(method));
+  /** A voucher is named by its face value. @param {typeof first} entry */
+  const worthOf = (entry) => (isVoucher(entry) && entry.tendered) || entry.amount;
+  /** @param {typeof first} entry */
+  const describe = (entry) => `${t(`entry_${entry.kind}`)} · ${money(worthOf(entry))} · ${methodName(entry.method)}`;
+  const otherMethod = methodKey(first.method) === "CASH" ? "CARD" : "CASH";
+  const form = useForm({
+    entry: String(first.number),
+    method: isVoucher(first) ? methodKey(first.method) : otherMethod,
+  });
+  const entry = entries.find((one) => one.number === Number(form.values.entry)) ?? first;
   /** @param {Values} values */
   function onSubmit(values) {
     const reference = values.reference || undefined;
-    const body = { entry: Number(values.entry), method: values.method || values.other, reference };
-    const entry = entries.find((one) => one.number === body.entry) ?? first;
-    if (methodKey(body.method) === methodKey(entry.method) && (!reference || reference === entry.reference)) {
+    const face_value = (isVoucher({ ...entry, method: values.method }) && values.face_value) || undefined;
+    const body = { entry: entry.number, method: values.method || values.other, reference, face_value };
+    const keepsValue = !face_value || unitsOf(face_value) === unitsOf(worthOf(entry));
+    const keepsReference = !reference || reference === entry.reference;
+    if (methodKey(body.method) === methodKey(entry.method) && keepsValue && keepsReference) {
       throw new Mistake(t("same_method"));
     }
     const ofReference = `${texts("payment")("reference")} · ${entry.reference ?? "–"} → ${reference}`;
-    const changes = [`${describe(entry)} → ${methodName(body.method)}`, ...(reference ? [ofReference] : [])];
+    const right = [face_value && money(face_value), methodName(body.method)].filter(Boolean).join(" · ");
+    const changes = [`${describe(entry)} → ${right}`, ...(reference ? [ofReference] : [])];
     const summary = summaryOf(order, [], changes);
     const request = call("PATCH", "/orders/{order_id}/payment", { ...targetOf(order), body, summary });
-    return finish(
-      request,
-      t(entry.kind === "REFUND" ? "refund_corrected" : "corrected", { method: methodName(body.method) }),
-    );
+    return finish(request, t(entry.kind === "REFUND" ? "refund_corrected" : "corrected", { method: right }));
   }
   const options = entries.map((one) => [String(one.number), describe(one)]);
   return h(
@@ -296,6 +306,8 @@ export function Correction({ order, finish, onCancel }) {
       ],
     }),
     !form.values.method && h(Field, { name: "other", label: t("method_name"), required: true, maxLength: 64 }),
+    isVoucher({ ...entry, method: form.values.method }) &&
+      h(Field, { name: "face_value", label: texts("payment")("face_value"), kind: "money" }),
     referenceField(form.values.method),
   );
 }
