@@ -812,6 +812,18 @@ def import_prices_with_counts(shop):
     return Call("/batches/products", {"lines": lines})
 
 
+@case("change_product-tracking")
+def switch_tracking(shop):
+    return Call(f"/products/{shop.product(8)}", {"tracked": False})
+
+
+@case("delete_user-unpaid_order")
+def erase_a_customer_with_an_unpaid_order(shop):
+    user_id = shop.user()
+    shop.send("POST", "/orders", {"items": [{"product_id": shop.product(8), "quantity": 1}], "user_id": user_id})
+    return Call(f"/users/{user_id}")
+
+
 @case("change_product-sku")
 def change_sku(shop):
     return Call(f"/products/{shop.product(8)}", {"sku": "Corrected"})
