@@ -37,7 +37,7 @@ def read_former_link(entry: Entry, entries: Sequence[Entry]) -> Link | None:
         return None
     purpose = read_purpose(entry.reference)
     is_copied = any(one.number == entry.payment and one.reference == entry.reference for one in entries)
-    return Link(purpose, None) if purpose and not is_copied else None
+    return Link(purpose, None, is_late=True) if purpose and not is_copied else None
 
 
 def read_other_number(entry: Entry) -> str | None:

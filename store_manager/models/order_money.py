@@ -48,6 +48,8 @@ class Link(NamedTuple):
 
     purpose: str
     order_id: UUID | None
+    is_late: bool = False
+    """Whether the entry was written without it. Its booking then stays as it was: one of store credit."""
 
 
 class FlagKind(TextEnum):

@@ -141,6 +141,7 @@ class EntryLink(UserType):
     entry = columns.SmallInt()
     purpose = columns.Text()
     order_id = columns.UUID()
+    is_late = columns.Boolean()
 
 
 class OrderRow(VersionedModel):
@@ -408,7 +409,7 @@ class Order:
 
     @property
     def _stored_links(self) -> dict[int, Link]:
-        return {one.entry: Link(one.purpose, one.order_id) for one in self.head.entry_links or ()}
+        return {one.entry: Link(one.purpose, one.order_id, one.is_late) for one in self.head.entry_links or ()}
 
     @property
     def customer_changes(self) -> list[CustomerChange]:

@@ -26,7 +26,8 @@ METHOD_TAKINGS = Representation(
         "refunded": amount("What was paid back by this method. For `STORE_ACCOUNT`, also payments of debts"),
         "total": amount("What is left; below zero if more was paid back than paid", example="329.89"),
         "is_money": FlagField(
-            description="False for gift cards, store credit, points and accounts, which are no takings", required=True
+            description="False for gift cards, store credit, points, accounts, `STORE_SWAP` and `STORE_EXCHANGE`",
+            required=True,
         ),
     },
 )

@@ -183,7 +183,7 @@ def sum_entries(entries: tuple[Entry, ...]) -> Figures:
     """Return the money that these entries moved. It counts as a deposit until a sale or a return uses it."""
     figures = Figures()
     for entry in entries:
-        method = entry.method or ""
+        method = _name_method(entry)
         sign = -1 if entry.kind == EntryKind.REFUND else 1
         if entry.kind == EntryKind.REFUND or entry.of_refund:
             figures.add(Figure.REFUNDED, -entry.collected, method)
@@ -194,6 +194,13 @@ def sum_entries(entries: tuple[Entry, ...]) -> Figures:
         figures.add(Figure.DEPOSITS, sign * entry.amount)
         figures.add(Figure.ROUNDING, sign * entry.rounding)
     return figures
+
+
+def _name_method(entry: Entry) -> str:
+    """Return the method under which an entry is booked. That never changes, whatever link the entry gets later."""
+    if entry.link and not entry.link.is_late and entry.card_kind == methods.STORE_CREDIT:
+        return methods.CARRIED[entry.link.purpose]
+    return entry.method or ""
 
 
 def _list_refunded(order: Order, handover: int | None) -> list[Item]:

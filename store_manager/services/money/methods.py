@@ -1,18 +1,22 @@
-"""Payment methods. A method is any text; the store gives a meaning to the five that are named here."""
+"""Payment methods. A method is any text; the store gives a meaning to those that are named here."""
 
 from store_manager.models.gift_cards import UNVERIFIED
+from store_manager.models.order_money import Purpose
 from store_manager.services.text import normalization
 
 CASH, GIFT_CARD, STORE_CREDIT, POINTS = "CASH", "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"
 ACCOUNT = "STORE_ACCOUNT"
 """It has no other spelling, because shops may have a method of their own such as `Store account`."""
 
+CARRIED = {Purpose.SWAP.value: "STORE_SWAP", Purpose.EXCHANGE.value: "STORE_EXCHANGE"}
+"""What reports and shifts call the store credit that only carries the value of old goods to new ones."""
+
 _CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINTS": POINTS}
 
 _BANK_CARD = ("CARD", "CARTE")
 
 _RESERVED = {
-    *("CASH", *_BANK_CARD, "POINTS", "STOREACCOUNT", "ONACCOUNT", *_CARD_METHODS),
+    *("CASH", *_BANK_CARD, "POINTS", "STOREACCOUNT", "ONACCOUNT", "STORESWAP", "STOREEXCHANGE", *_CARD_METHODS),
     *("ESPECES", "COMPTANT", "CARTECADEAU", "AVOIR", "PORTEAUCOMPTE"),
 }
 """The letters of the codes and names of the methods that every till has."""
@@ -43,6 +47,8 @@ def card_method(method: str | None) -> str | None:
     """Return the kind of card of which the method is a spelling, such as `Store credit`."""
     if key(method) == ACCOUNT:
         return ACCOUNT
+    if key(method) in CARRIED.values():
+        return STORE_CREDIT
     return _CARD_METHODS.get("".join(filter(str.isalnum, key(method))))
 
 

@@ -53,7 +53,11 @@ def store(order_id: UUID, by_entry: Mapping[int, Link]) -> None:
     Intent(Scope.LINKING, order_id, clocks.now()).write()  # for incremental backups
     for _ in conditional.attempts():
         order = order_rows.find(order_id, serial=True)
-        if order is None or order_rows.set_links(order.with_links(by_entry)):
+        if order is None:
+            return
+        in_time = {entry.number for entry in order.stored_entries if entry.link and not entry.link.is_late}
+        marked = {number: link._replace(is_late=number not in in_time) for number, link in by_entry.items()}
+        if order_rows.set_links(order.with_links(marked)):
             return
     raise Contended("Other requests keep changing this order.")
 

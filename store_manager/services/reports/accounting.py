@@ -55,6 +55,7 @@ DOCUMENTS = ("day", *_OF_STOCK, CORRECTION, "order", "closing", "payout", "balan
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
 _OF_CARDS = {method: kind.journal_account for method, kind in KINDS.items()}
+_OF_CARDS |= dict.fromkeys(methods.CARRIED.values(), _OF_CARDS[methods.STORE_CREDIT])
 _CREDITED = {
     Figure.SALES: "sales",
     Figure.CARDS_SOLD: "gift_cards",

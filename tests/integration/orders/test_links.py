@@ -6,7 +6,9 @@ import pytest
 
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
+from store_manager.models.journal import Figure
 from store_manager.schema import fences
+from store_manager.services.money import bookings
 from store_manager.services.orders import sales
 from tests.support.shop.sale_items import CARD, new_item
 from tests.support.upgrades import unfinished_upgrade
@@ -126,6 +128,9 @@ def test_links_from_before_the_end_of_the_upgrade_are_converted_by_it(api, datab
         assert [list_links(order)[-1] for order in orders[::2]] == [("SWAP", None), ("EXCHANGE", None)]
 
         fences.finish_upgrade(database, settings)
+        booked = [one for order in orders for one in bookings.of_order(order_rows.find(UUID(order["order_id"])))]
+        methods = {name for one in booked for name in one.figures.names(Figure.PAID, Figure.REFUNDED)}
+        assert methods == {"CARD", "STORE_CREDIT"}, "the journal has these bookings already, and they must not change"
         assert [list_links(read(api, order))[-1] for order in orders] == [
             ("SWAP", new["order_id"]),
             ("SWAP", old["order_id"]),

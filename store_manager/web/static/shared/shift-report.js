@@ -54,7 +54,11 @@ const takingsRows = ({ methods, takings }) => [
 const nameWithCount = ({ method, payments }) => methodName(method) + (payments > 0 ? ` (${number(payments)})` : "");
 
 /** @param {Schema<"MethodTakings">} one @returns {[string, string][]} */
-function balanceRows({ method, paid, refunded }) {
+function balanceRows({ method, paid, refunded, total }) {
+  if (method === "STORE_SWAP" || method === "STORE_EXCHANGE") {
+    // The old goods pay for the new ones. Something is left only if the two halves are in different shifts or days.
+    return Number(total) ? [[t(`carried_${method}`), money(total)]] : [];
+  }
   const kind = method === "STORE_ACCOUNT" ? "account" : "balance";
   return Object.entries({ paid, refunded })
     .filter(([, amount]) => Number(amount) !== 0)
@@ -62,9 +66,9 @@ function balanceRows({ method, paid, refunded }) {
 }
 
 /** What gift cards, store credit, points and accounts have paid or got. @param {Pick<Shift, "methods">} report */
-export function drawBalances({ methods }) {
+export function drawBalances({ methods }, heading = "h3") {
   const rows = methods.filter((one) => !one.is_money).flatMap(balanceRows);
-  return rows.length > 0 && [h("h3", null, t("without_money")), figures(rows)];
+  return rows.length > 0 && [h(heading, null, t("without_money")), figures(rows)];
 }
 
 /** @param {Shift} shift */

@@ -39,7 +39,7 @@ export function Takings(props) {
   /** @param {Schema<"MethodTakings">} row */
   const takenBy = (row) => row.total;
   return useCompared(props, readTakings, ({ rows, ...report }, before) => {
-    const balances = drawBalances(report);
+    const balances = drawBalances(report, "h2");
     if (rows.length === 0 && !balances) {
       return emptyPeriod();
     }
