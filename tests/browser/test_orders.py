@@ -208,7 +208,7 @@ def test_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
     assert {one["method"]: one["total"] for one in seller.shift()["methods"]} == {
         "CARD": "11.50",
         "CASH": "16.10",
-        "STORE_CREDIT": "0.00",
+        "STORE_EXCHANGE": "0.00",
     }
 
 
