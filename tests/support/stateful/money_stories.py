@@ -107,7 +107,7 @@ class WatchedShop(UnluckyShop):
         return Counter([self.dice.choice(sorted(+purchase.goods))])
 
     def choose_money(self):
-        return self.dice.choice(({"method": CARD}, {"tendered": "200.00"}))
+        return self.dice.choice(({"method": CARD}, {"tendered": "2000.00"}))
 
     def choose_way_back(self, purchase):
         """Points and promises always go back as they came, so a sale with those leaves no choice."""
@@ -267,6 +267,20 @@ class WatchedShop(UnluckyShop):
         purchase.goods = Counter(fee=1)
         order = self.on_order(purchase, "cancellations", fee=str(total_of(purchase.goods)), **self.at_till)
         self.complete(purchase, order, "ended")
+
+    @action(purchases("waiting"))
+    def swap(self, purchase):
+        old, goods = self.choose_one_of(purchase), Counter([self.dice.choice(GOODS)])
+        items = {"cancelled": self.list_items(old), "items": self.list_items(goods)}
+        done = self.on_order(purchase, "swaps", **items, **self.at_till)
+        self.give_back(purchase, old, done["old_order"])
+        new = self.begin(done["new_order"], purchase.person, goods, "open")
+        new.place = new.place._replace(location=purchase.place.location)
+        new.details["paid_at"] = self.location
+        if Decimal(done["new_order"]["due"]):
+            self.settle(new, done["new_order"])
+        else:
+            self.complete(new, done["new_order"], "waiting")
 
     @action(purchases("waiting"))
     def swap_in_three_calls(self, purchase):
