@@ -129,7 +129,7 @@ def test_cancelling_asks_first_and_says_what_to_pay_back_by_which_method(page, s
     order = seller.place(site.product(price="10.00"), 3, {"method": "CARD", "amount": "20.00"}, {"tendered": "20.00"})
     open_order(page, order, width=390)
     page.click("Cancel the order")
-    page.see("To refund: $14.49 (Cash)", "To refund: $20.00 (Card)")
+    page.see("To refund: $14.50 (Cash)", "To refund: $20.00 (Card)")
     page.check("order-cancel")
     page.type(Keys.ENTER)  # as the end of a scan
     page.click("Keep the order")

@@ -38,7 +38,8 @@ def change(shop):
     dearer = shop.product(9, price=12)
     vary = {"items.product_id": dearer, "items.quantity": 2, "items.unit_price": 6, "method": "CHEQUE"}
     by_sku = {"items": [{"sku": f"{shop.word}-1", "quantity": 1}]}
-    by_percent = {"items": body["items"] * 2, "discounts": [{"percent": 10, "reason": "Dent"}]}
+    other = {"product_id": dearer, "quantity": 1}
+    by_percent = {"items": [*body["items"], other], "discounts": [{"percent": 10, "reason": "Dent"}]}
     return [
         Call(url, body, vary | WRONG_UNIT),
         Call(url, by_sku, {"items.sku": f"{shop.word}-2", "items.note": "Frame 7"}),
