@@ -155,3 +155,20 @@ def test_a_month_that_a_colleague_has_closed_again_is_not_called_reopened(page, 
     page.click("Reopen")
     page.see("Not reopened: November 2025.", "Reopened on", "The books are closed until Nov 30, 2025.")
     page.check("closing-not-reopened")
+
+
+@pytest.mark.usefixtures("purchase")
+def test_each_report_that_closes_and_its_file_say_if_they_are_provisional(page, site, tmp_path):
+    site.post("/journal/closings", {"month": "2025-11"})
+    page.open("/office#/reports/taxes")
+    choose_days(page)
+    page.see("$40.00")
+    page.see_no("Provisional.")
+    assert save_file(page, tmp_path, "Save as CSV").name == "Taxes 2025-11-01 2025-11-30.csv"
+    page.fill("To", "2025-12-01")
+    for title in ("Write-offs and losses", "Takings", "Stock movements", "For the accountant", "Journal", "Taxes"):
+        page.fill("All reports", title)
+        page.wait(lambda title=title: page.find("h1", title), title)
+        page.see("Provisional.")
+        assert save_file(page, tmp_path, "Save as CSV").name == f"{title} 2025-11-01 2025-12-01 provisional.csv"
+    page.check("closing-taxes")

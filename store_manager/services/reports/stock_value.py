@@ -59,6 +59,7 @@ class StockValue:
     currency: str
     categories: list[CategoryValue]
     next: str | None
+    is_provisional: bool = True
 
     @property
     def total_at_cost(self) -> Decimal:
@@ -80,13 +81,15 @@ def value_stock(scope: Scope, at: date | datetime | None, currency: str, cursor:
             return StockValue(currency, [], holdings.write_cursor(moment, f"{error.details.get('progress', 0):02}%"))
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
     first = cursor
+    is_provisional = False
     with stock_scans.stopping_at_deadline(lambda: cursor != first):
         while True:
             page = holdings.find_page(scope, at, limit=None, cursor=cursor)
             _add(groups, page.items, currency)
+            is_provisional |= page.is_provisional
             if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
                 break
-    return StockValue(currency, [groups[key] for key in sorted(groups)], cursor)
+    return StockValue(currency, [groups[key] for key in sorted(groups)], cursor, is_provisional)
 
 
 def _add(groups: dict[str, CategoryValue], found: Iterable[Holding], currency: str) -> None:

@@ -36,6 +36,7 @@ from tests.support.shop.purchasing import item, new_goods, purchase, transfer
 from tests.support.shop.sale_items import pick
 from tests.support.shop.stock_api import Stockroom
 from tests.support.shop.tills import configured_shop
+from tests.support.spreadsheets import rows_of
 from tests.support.upgrades import unfinished_upgrade
 
 pytestmark = pytest.mark.usefixtures("after_set_up")
@@ -380,10 +381,22 @@ def test_a_reset_of_the_clock_keeps_a_month_that_is_over_in_the_time_zone_of_the
 
 
 def test_reports_and_files_of_open_days_say_that_they_are_provisional(api):
+    with at(datetime.fromisoformat("2019-12-11T12:00")):
+        api.adjust(item(api.lamp, 1), -1, reason="DAMAGED")
     api.close("2019-12")
     api.sell_lamp()
-    for path in ("/journal/period", "/orders/reports/journal", "/stocks/reports/roll-forward"):
-        assert [api.get(f"{path}?{period}")["provisional"] for period in (DECEMBER, WINTER)] == [False, True]
+    of_money = ["/journal/period?", *(f"/orders/reports/{name}?" for name in ("journal", "taxes", "takings"))]
+    of_lamp = f"roll-forward/movements?product_id={item(api.lamp, 1)['product_id']}&"
+    of_stock = [f"/stocks/reports/{one}" for one in ("roll-forward?", "roll-forward/stocks?", of_lamp, "write-offs?")]
+    pairs = [(path + DECEMBER, path + WINTER) for path in (*of_money, *of_stock)]
+    pairs += [
+        (f"{one}2019-12-31", f"{one}2020-01-01")
+        for one in ("/stocks/reports/value?day=", "/stocks/reports/inventory?day=")
+    ]
+    for urls in pairs:
+        assert [api.get(url)["provisional"] for url in urls] == [False, True], urls
+        tables = [rows_of(api.request("GET", url, Accept="text/csv")) for url in urls]
+        assert [{row["provisional"] for row in rows} for rows in tables] == [{"false"}, {"true"}], urls
     closed, partly = (api.request("GET", f"/journal/export?layout=hledger&{one}") for one in (DECEMBER, WINTER))
     assert ["provisional" in one.headers["Content-Disposition"] for one in (closed, partly)] == [False, True]
     assert ["provisoire" in line for line in partly.text.splitlines() if "(day/" in line] == [False, True]

@@ -16,9 +16,9 @@ import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { changeColumn, keyFigures } from "./figures.js";
 import { JournalTools, numberOf } from "./journal-file.js";
-import { provisionalNotice } from "./month-closings.js";
 import { countColumn, cutNote, emptyPeriod, lateNote, moneyColumn, rankedColumn, total, useCompared } from "./parts.js";
 import { contrastWith } from "./periods.js";
+import { provisionalNotice } from "./provisional.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
@@ -150,7 +150,7 @@ export function Journal(props) {
   const unlessZero = (amount) => (Number(amount) ? money(amount) : "");
   /** @param {Schema<"JournalLine">[]} rows @param {boolean} isProvisional @param {() => Promise<void>} reload */
   const show = (rows, isProvisional, reload) => [
-    isProvisional && provisionalNotice(),
+    provisionalNotice([{ provisional: isProvisional }]),
     keyFigures([
       { name: "debit", value: total(rows, (row) => row.debit) },
       { name: "credit", value: total(rows, (row) => row.credit) },

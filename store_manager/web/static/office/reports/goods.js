@@ -14,6 +14,7 @@ import { keyFigures } from "./figures.js";
 import { readPages, useLongLoad } from "./long-load.js";
 import { cutNote, earlierQuery, emptyPeriod, footnote, MAX_ROWS, total, totalFigure } from "./parts.js";
 import { contrastWith } from "./periods.js";
+import { provisionalNotice } from "./provisional.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { OnPage } from "./long-load.js" */
@@ -26,6 +27,9 @@ export const PAGE_SIZE = 100;
 export const TIMEOUT_MS = 60000;
 const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit", "lost_incoming"]);
 
+/** The highest value comes first. @param {Line} one @param {Line} other */
+const byValue = (one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name);
+
 /**
  * Return a function that reads all pages of a report, and returns its lines with the highest value first.
  * @template {Line} Row
@@ -33,7 +37,7 @@ const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected",
  */
 const readAll = (readPage) => async (/** @type {OnPage} */ onPage) => {
   const all = (await readPages(onPage, readPage)).flatMap((page) => page.rows);
-  return all.sort((one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name));
+  return all.sort(byValue);
 };
 
 /** @param {number} units @param {Line} line */
@@ -115,25 +119,26 @@ export function Inventory({ moment }) {
   });
 }
 
-/** @param {Days} days */
-const readWriteOffs = (days) =>
-  readAll(async (cursor) => {
-    const options = { query: { ...days, cursor, limit: PAGE_SIZE }, timeoutMs: TIMEOUT_MS };
-    const { write_offs, next, progress } = await call("GET", "/stocks/reports/write-offs", options);
-    return { rows: write_offs, next, progress };
-  });
+/** @param {Days} days @param {OnPage} onPage */
+async function readWriteOffs(days, onPage) {
+  const pages = await readPages(onPage, (cursor) =>
+    call("GET", "/stocks/reports/write-offs", { query: { ...days, cursor, limit: PAGE_SIZE }, timeoutMs: TIMEOUT_MS }),
+  );
+  return { pages, rows: pages.flatMap((page) => page.write_offs).sort(byValue) };
+}
 
 /** @param {ReportProps} props */
 export function WriteOffs(props) {
   const earlier = earlierQuery(props);
   /** @param {OnPage} onPage */
   async function read(onPage) {
-    const rows = await readWriteOffs(props.days)(onPage);
-    return { rows, before: earlier && rows.length > 0 ? await readWriteOffs(earlier)(onPage) : undefined };
+    const { pages, rows } = await readWriteOffs(props.days, onPage);
+    const before = earlier && rows.length > 0 ? await readWriteOffs(earlier, onPage) : undefined;
+    return { pages, rows, before: before?.rows };
   }
-  return useLongLoad(read, ({ rows, before }) => {
+  return useLongLoad(read, ({ pages, rows, before }) => {
     if (rows.length === 0) {
-      return emptyPeriod();
+      return [provisionalNotice(pages), emptyPeriod()];
     }
     const causes = CAUSES.filter((cause) => rows.some((row) => row[cause]));
     const figures = [
@@ -141,6 +146,7 @@ export function WriteOffs(props) {
       ...causes.map((cause) => totalFigure(cause, rows, before, (row) => row[`${cause}_value`] ?? "0")),
     ];
     return [
+      provisionalNotice(pages),
       keyFigures(
         figures.map((figure) => ({ ...figure, wish: "less" })),
         contrastWith(props.earlier),

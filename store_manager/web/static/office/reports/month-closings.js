@@ -7,7 +7,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { date, dateTime, money, shopClock, timezoneOf } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { isChain, isLimited, MAIN } from "../../ui/locations.js";
-import { Action, Notice, notify } from "../../ui/notice.js";
+import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
@@ -49,9 +49,6 @@ function listClosable({ next_month }) {
   }
   return months;
 }
-
-/** Say that a report has days of an open month. */
-export const provisionalNotice = () => h(Notice, null, h("strong", null, t("provisional")), " ", t("provisional_text"));
 
 /** @param {{ lastDay: string, onChange: () => unknown }} props `lastDay` is that of the period on the page. */
 export function MonthClosings({ lastDay, onChange }) {

@@ -7,6 +7,7 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { provisionalNotice } from "./provisional.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Column } from "../../ui/table.js" */
@@ -39,6 +40,7 @@ export function useCompared(span, read, show) {
   const before = useLoad(async () => (query ? read(query) : undefined), [Boolean(query)]);
   return [
     Boolean(before.error) && loaded(before, () => null),
+    provisionalNotice([now.data]),
     loaded(now, (data) => show(data, before.data, now.reload)),
   ];
 }

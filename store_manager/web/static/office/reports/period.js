@@ -9,7 +9,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
 import { NumbersButton } from "./journal-file.js";
-import { MonthClosings, provisionalNotice } from "./month-closings.js";
+import { MonthClosings } from "./month-closings.js";
 import { footnote, total, useCompared } from "./parts.js";
 import { contrastWith } from "./periods.js";
 
@@ -95,7 +95,6 @@ export function Period(props) {
 function Figures(props) {
   const read = (/** @type {Days} */ query) => call("GET", "/journal/period", { query, timeoutMs: 60_000 });
   return useCompared(props, read, (books, before, reload) => [
-    books.provisional && provisionalNotice(),
     keyFigures(
       [
         { name: "revenue", value: books.revenue, before: before?.revenue },

@@ -17,8 +17,8 @@ import { nameReason } from "../stock/reasons.js";
 import { keyFigures } from "./figures.js";
 import { PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
 import { readPages, useLongLoad } from "./long-load.js";
-import { provisionalNotice } from "./month-closings.js";
 import { cutNote, footnote, lateNote, MAX_ROWS, rankedColumn, total } from "./parts.js";
+import { provisionalNotice } from "./provisional.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Measured } from "../goods/units.js" */
@@ -124,7 +124,7 @@ export function RollForward({ days }) {
         chosen && h(Stocks, { key: chosen, days, figure: chosen }),
       );
       return [
-        pages.some((page) => page.provisional) && provisionalNotice(),
+        provisionalNotice(pages),
         keyFigures(main.map(({ figure, value }) => ({ name: `figure_${figure}`, value }))),
         details,
       ];

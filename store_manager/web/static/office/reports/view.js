@@ -28,6 +28,7 @@ import { Overview } from "./overview.js";
 import { footnote } from "./parts.js";
 import { Period } from "./period.js";
 import { SalesByPromotion } from "./promotions.js";
+import { provisionalEnding } from "./provisional.js";
 import { RollForward } from "./roll-forward.js";
 import { knowsHours } from "./sales-figures.js";
 import { BestSellers, HighestSpenders, SalesByDay } from "./selling.js";
@@ -45,6 +46,7 @@ import { StockValue } from "./stock-value.js";
  * @property {"period" | "moment" | "now"} [covers] By default a period.
  * @property {"days" | "time"} [compares] With whole earlier days, or with the last of them until the present time.
  * @property {string} [usualPeriod] By default the last 30 days.
+ * @property {boolean} [closes] Its figures are provisional until their month is closed.
  * @property {boolean} [isChainWide] It has no choice of a location.
  * @property {{ name: string, values: (location?: string) => string[][] }} [option] A parameter of the endpoint that people choose.
  */
@@ -86,10 +88,10 @@ const REPORTS = {
     option: { name: "by", values: groupings("month", "day", "category", "supplier", "product") },
   },
   promotions: { component: SalesByPromotion, path: "/orders/reports/promotions", compares: "days" },
-  "stock-value": { component: StockValue, path: "/stocks/reports/value", covers: "moment" },
-  inventory: { component: Inventory, path: "/stocks/reports/inventory", covers: "moment" },
-  "roll-forward": { component: RollForward, path: "/stocks/reports/roll-forward/stocks" },
-  "write-offs": { component: WriteOffs, path: "/stocks/reports/write-offs", compares: "days" },
+  "stock-value": { component: StockValue, path: "/stocks/reports/value", covers: "moment", closes: true },
+  inventory: { component: Inventory, path: "/stocks/reports/inventory", covers: "moment", closes: true },
+  "roll-forward": { component: RollForward, path: "/stocks/reports/roll-forward/stocks", closes: true },
+  "write-offs": { component: WriteOffs, path: "/stocks/reports/write-offs", compares: "days", closes: true },
   unsold: {
     component: Unsold,
     path: "/stocks/reports/unsold",
@@ -102,12 +104,14 @@ const REPORTS = {
     path: "/orders/reports/takings",
     compares: "days",
     usualPeriod: "today",
+    closes: true,
   },
-  period: { component: Period, path: "/journal/period", compares: "days" },
-  taxes: { component: Taxes, path: "/orders/reports/taxes", compares: "days" },
+  period: { component: Period, path: "/journal/period", compares: "days", closes: true },
+  taxes: { component: Taxes, path: "/orders/reports/taxes", compares: "days", closes: true },
   journal: {
     component: Journal,
     path: "/orders/reports/journal",
+    closes: true,
     fileQuery: ({ days, option, include }) => ({ ...days, per: option, cursor: journalCursor(option), include }),
     option: { name: "per", values: groupings("day", "document") },
   },
@@ -281,13 +285,16 @@ const fileMenu = (actions) =>
 
 /** @param {string} name @param {ReportProps} props */
 function fileActions(name, props) {
-  const { path, fileQuery, covers, option } = REPORTS[name];
+  const { path, fileQuery, covers, closes, option } = REPORTS[name];
   const { days, moment } = props;
   const location = days.location === ALL ? undefined : days.location;
   const ending = [location && locationName(location), ...new Set([days.from, days.to])].filter(Boolean).join(" ");
   const usualQuery = { ...(covers === "moment" ? moment : days), ...(option && { [option.name]: props.option }) };
   const query = fileQuery?.(props) ?? usualQuery;
-  const save = () => download(path.replace("{till}", props.option), query, `${t(`report_${name}`)} ${ending}.csv`);
+  async function save() {
+    const state = closes ? await provisionalEnding(covers === "moment" ? moment.day : days.to) : "";
+    await download(path.replace("{till}", props.option), query, `${t(`report_${name}`)} ${ending}${state}.csv`);
+  }
   const saveSales = () =>
     download("/orders", { ...days, location, sort: "oldest" }, `${texts("sales")("title")} ${ending}.csv`);
   return [
