@@ -59,7 +59,12 @@ def test_a_product_shows_its_sales_its_open_orders_and_what_is_on_order(page, si
 
     page.open(f"/office#{url_of(tea)}", width=375)
 
-    page.see("Price $10.37 Margin 61%", "16 available · 6 reserved", "Sold 3 in the last 30 days")
+    page.see(
+        "Price $10.37 Margin 61% At the entered cost of $4.00",
+        "16 available · 6 reserved",
+        "Sold 3 in the last 30 days",
+    )
+    page.see("During the set-up, it also values the stock brought in.")
     page.see(f"Open orders 6 Order {order['number']} 6", f"Recent sales Sale {sale['number']} 3 pieces", "On order 19")
     assert "Draft" in page.row(f"{supplier['name']} 24")
     assert unrelated["number"] not in page.text()

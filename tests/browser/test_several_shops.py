@@ -216,7 +216,7 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     page.fill("Quantity received", "1")
     page.fill("Cost per piece", "1400,0400")
     page.click("Save")
-    page.see("Value at cost $4,400.04 $1,100.01 per piece")
+    page.see("Value at cost $4,400.04 Average cost $1,100.01 per piece")
     page.click("Revalue")
     page.fill("Cost per piece", "9000")
     page.see("at the end of today")

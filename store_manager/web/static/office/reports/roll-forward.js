@@ -84,7 +84,7 @@ export function RollForward({ days }) {
             onClick: () => setChosen(figure === chosen ? null : figure),
           },
           t(`figure_${figure}`),
-          unknown !== 0 && [" ", h("span", { class: "soft small" }, t("unknown_count", { count: unknown }))],
+          unknown !== 0 && [" ", h("span", { class: "soft small" }, t("unknown_count", { count: Math.abs(unknown) }))],
         );
       const main = rows.filter((row) => KEY_FIGURES.includes(row.figure));
       const details = h(
