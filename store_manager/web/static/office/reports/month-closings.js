@@ -142,7 +142,7 @@ function FrozenFigures({ closing, onClose }) {
           label: nameMonths(closing),
           rows: listFigures(figures),
           columns: [
-            { title: reports("figure"), cell: ([name]) => name },
+            { title: t("show_figures"), cell: ([name]) => name },
             {
               title: t(isChain() ? "closed_in_chain" : "closed_with"),
               isNumber: true,
