@@ -247,6 +247,7 @@ SUMS = {
 
 WITHOUT_TOTAL = {
     "MonthClosingWithFigures.taxes": "no amount of a closing includes taxes",
+    "OrderPreview.payouts": "they are after cash rounding, and `refund` is before it",
     "PeriodBooks.taxes": "no amount of the books includes taxes",
     "Promotion.steps": "they are settings",
     "Shop.saved_discounts": "they are settings",
