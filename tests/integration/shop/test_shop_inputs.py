@@ -60,6 +60,6 @@ def test_the_table_of_a_tax_report_without_taxes_still_has_its_totals(api):
         return response.text.splitlines()[1:]
 
     assert rows("taxes?from=2001-01-01&to=2001-01-01") == [
-        "2001-01-01,2001-01-01,CAD,0.00,0.00,0.00,0.00,,,,,,,,0.00,0.00"
+        "2001-01-01,2001-01-01,CAD,0.00,0.00,0.00,0.00,,,,,,,,0.00,0.00,true"
     ]
-    assert rows("takings?day=2001-01-01") == []
+    assert rows("takings?day=2001-01-01") == ["2001-01-01,CAD,,,,,,,0.00,0.00,true"]
