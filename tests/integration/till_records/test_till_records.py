@@ -85,8 +85,9 @@ def work_a_day(front, side, early):
     front.sell_units(user_id=early.trader, apply_promotions=True)
     new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
     side.post(f"/orders/{side.sell_units()['order_id']}/exchanges", {"returned": side.items(), **new})
-    swapped = side.on(side.post("/orders", {"items": side.items(2)}), "payment", method="CARD", till="side")
-    side.on(swapped, "swaps", cancelled=side.items(2), items=side.items(), till="side")
+    swapped = f"/orders/{side.post('/orders', {'items': side.items(2)})['order_id']}"
+    side.post(f"{swapped}/payment", {"method": "CARD", "till": "side"})
+    side.post(f"{swapped}/swaps", {"cancelled": side.items(2), "items": side.items(), "till": "side"})
     side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
     side.sell_units(items=early.packs)
     side.take_back(side.sell_units(items=early.packs), items=early.packs)
@@ -371,6 +372,8 @@ def test_shifts_receipts_orders_stock_and_cards_are_as_before_the_loss(story):
     shifts_before, _, orders_before, stock = story.before[1]
     found, _, sold, stock_now = story.side.books()
     assert (found, stock_now) == (shifts_before, stock)
+    swapped = {key: one["entries"] for key, one in orders_before.items() if one["entries"][0]["purpose"] == "SWAP"}
+    assert [sold[key]["entries"] for key in swapped] == list(swapped.values()) != []
     # The backup saw one sale half done. It keeps its number under another id.
     assert {one["number"] for one in sold.values()} == {one["number"] for one in orders_before.values()}
     assert story.half_done["order_id"] not in sold
