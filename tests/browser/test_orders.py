@@ -230,6 +230,18 @@ def test_a_refused_swap_keeps_its_form_and_one_of_a_changed_order_ends(page, sit
     assert seller.read(order)["status"] == "PAID"
 
 
+def test_an_order_shows_what_a_swap_has_left_of_it_and_what_went_back(page, site, seller):
+    tea, mug = site.product(price="20.00"), site.product(price="4.00")
+    order = seller.place(tea, 3, {"method": "CARD"})
+    cancelled, items = ([{"product_id": product["product_id"], "quantity": 1}] for product in (tea, mug))
+    site.post(f"/orders/{order['order_id']}/swaps", {"cancelled": cancelled, "items": items})
+    open_order(page, order)
+    page.see("Moved to the new order $4.60", "Refunded $18.40")
+    page.open("/counter#/orders")
+    page.see(order["number"], "$45.99")
+    page.see_no("$68.99")
+
+
 def test_a_swap_of_weighed_goods_is_made_once_after_a_lost_response(page, site, seller):
     cheese = site.product(1200, price="10.00", unit="g", price_per=1000)
     user_id = site.post("/users", {"name": "Zoé Roy"})["user_id"]

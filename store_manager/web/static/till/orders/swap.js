@@ -96,6 +96,8 @@ export function Swap({ till, order, onEnd }) {
     noteStep(orderId, { orderId, number, at: serverNow(), label: t("step_swap"), before });
     const request = callOnce("POST", "/orders/{order_id}/swaps", { ...targetOf(order), body, summary });
     showSwapped(order, await awaitStep(orderId, request));
+    till.say("");
+    document.getElementById("main")?.scrollTo(0, 0);
   }
 
   /** @param {unknown} error */
