@@ -10,7 +10,7 @@ IN_ORDER = (
     *("place_order", "get_order", "change_order", "change_items", "pay_order", "preview_cancellation", "fulfil_order"),
     *("preview_return", "return_items", "preview_repetition", "repeat_order", "preview_change", "change_and_refund"),
     *("cancel_order", "place_order", "list_waiting_items", "pay_order", "give_up_items"),
-    *("place_order", "pay_order", "swap_items"),
+    *("place_order", "pay_order", "swap_items", "cancel_order"),
     *("make_sale", "set_customer", "correct_payment", "exchange_items"),
     *("remove_photo", "retire_product", "restore_product", "delete_user"),
 )
@@ -47,6 +47,6 @@ def test_the_examples_run_unchanged_but_for_the_id_of_an_order(settings, databas
         url, body = path.format(**given["path"] | pasted), given["body"].get("payload")
         response = client.open(url, method=method, query_string=given["query"], headers=given["header"], json=body)
         assert response.status_code < 300, (name, response.json)
-        if name in ("place_order", "repeat_order", "make_sale"):
-            pasted["order_id"] = response.json["order_id"]
+        if name in ("place_order", "repeat_order", "make_sale", "swap_items"):
+            pasted["order_id"] = response.json.get("new_order", response.json)["order_id"]
     assert "user jr@example.ca" in first_start.load("CAD"), "a deleted sample comes back under another id"

@@ -141,6 +141,19 @@ def test_an_order_gets_an_address_and_shrinks_below_its_deposit(api, mug, jane):
     assert pick(mail, "kind to") == ("ORDER_READY", jane["email"])
 
 
+def test_the_steps_of_an_order_are_previewed_and_one_of_its_mugs_is_swapped(api, mug):
+    order, jug = api.place(one(mug, quantity=2)), new_item("9.00", on_hand=1)
+    assert api.on(order, "changes/preview", items=[one(mug)])["total"] == "12.00"
+    assert api.on(order, "repeat/preview")["total"] == "24.00"
+    api.on(order, "payment", **CARD)
+    preview = api.on(order, "cancellations/preview", items=[one(mug)], swap_total="9.00")
+    assert preview["payouts"] == [{"method": "CARD", "amount": "3.00"}]
+    new_order = api.on(order, "swaps", cancelled=[one(mug)], items=[jug])["new_order"]
+    assert (new_order["status"], stock_of(mug), stock_of(jug)) == ("PAID", (10, 1), (1, 1))
+    api.on(order, "fulfilment")
+    assert api.on(order, "returns/preview", items=[one(mug)])["refund"] == "12.00"
+
+
 def test_a_basket_is_quoted_sold_documented_returned_and_exchanged(api, mug, jane):
     basket = {"items": [one(mug, quantity=3)], "user_id": jane["user_id"]}
     assert api.post("/orders/quote", basket)["total"] == "36.00"
