@@ -108,7 +108,10 @@ def apply_and_book(card: Card, key: str, build: Callable[[Card], CardOperation],
     till_notes.add(till_notes.CardNote(card, operation))
     if card.kind == ACCOUNT:
         book_recovery(card.card_id, key)
-    return Booked(operation, _finish_operation(card, operation))
+    posting = _record_booking(card, operation)
+    if _begins_pair(operation):
+        posting = apply_counterpart(operation).posting or posting
+    return Booked(operation, posting)
 
 
 def apply_counterpart(operation: CardOperation) -> Booked:
@@ -124,15 +127,17 @@ def apply_counterpart(operation: CardOperation) -> Booked:
 def book_recovery(card_id: UUID, key: str) -> None:
     """Book what an operation of an account has done to its write-offs, if anything. Idempotent."""
     if recovery := card_rows.find_operation(card_id, open_items.RECOVERY + key):
-        _finish_operation(gift_cards.get(card_id), recovery)
+        _record_booking(gift_cards.get(card_id), recovery)
 
 
-def _finish_operation(card: Card, operation: CardOperation) -> Posting | None:
+def _record_booking(card: Card, operation: CardOperation) -> Posting | None:
     booking = booking_of(card, operation)
-    posting = books.record_booking(booking) if booking else None
-    if operation.counterpart_id and operation.amount < 0:
-        return apply_counterpart(operation).posting or posting
-    return posting
+    return books.record_booking(booking) if booking else None
+
+
+def _begins_pair(operation: CardOperation) -> bool:
+    """Tell whether an operation is the debit of an amount that goes to another card."""
+    return bool(operation.counterpart_id and operation.amount < 0)
 
 
 def finish(card_id: UUID) -> bool:
@@ -143,5 +148,8 @@ def finish(card_id: UUID) -> bool:
     if not card_rows.fence(card):  # after the fence, an operation that is still on its way fails
         return False
     for operation in card_rows.list_operations(card_id):
-        _finish_operation(card, operation)
+        _record_booking(card, operation)
+        # A counterpart that exists has had its own intent. With a new one, two cards would call each other forever.
+        if _begins_pair(operation) and not card_rows.find_operation(operation.counterpart_id, operation.operation):
+            apply_counterpart(operation)
     return True

@@ -6,6 +6,7 @@ from uuid import UUID, uuid4, uuid5
 
 import pytest
 
+from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts, card_bookings, gift_cards
 from store_manager.services.recovery import recovery
 from tests.support.crashes import crash_in
@@ -125,3 +126,14 @@ def test_recovery_or_the_audit_brings_spent_credit_to_the_account(trader, is_rep
     [finding] = trader.audit(credit_of(trader))
     _ = finding.repair() if is_repaired else list(recovery.recover(recovery.Limits(timedelta(seconds=-1), None)))
     assert (balances(trader), trader.audit(credit_of(trader))) == (("36.00", "1.50"), [])
+
+
+def test_recovery_comes_to_an_end_after_the_undo_of_a_payment_by_store_credit(trader, monkeypatch):
+    return_unsold(trader, "STORE_CREDIT")
+    payment = trader.pay("10.00", "STORE_CREDIT")
+    trader.request("DELETE", f"{trader.path}/payments/{payment['payment_id']}")
+    new_intents = []
+    monkeypatch.setattr(Intent, "write", lambda intent, **_: new_intents.append(intent))
+    for card_id in (trader.card_id, credit_of(trader)["card_id"]):
+        assert card_bookings.finish(UUID(str(card_id)))
+    assert new_intents == []
