@@ -25,13 +25,15 @@ from store_manager.services.valuation import calendars
 from store_manager.settings import in_use
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Callable, Iterator, Mapping
     from datetime import datetime, tzinfo
     from uuid import UUID
 
     from store_manager.models.month_closings import MonthClosing
     from store_manager.services.money.bookings import Position
     from store_manager.services.reports.sales import DayRange
+
+type SumBookings = Callable[[datetime, datetime], Figures]
 
 
 def list_timezones() -> dict[str, tzinfo]:
@@ -119,16 +121,21 @@ class MoneyBooks:
     The methods that add up bookings raise `ReportNotReady`.
     """
 
-    def __init__(self, days: DayRange, closings: list[MonthClosing]) -> None:
+    def __init__(self, days: DayRange, closings: list[MonthClosing], sum_bookings: SumBookings | None = None) -> None:
         self.days = days
         self.closings = closings
+        self._sum_bookings = sum_bookings or journal.total
         self.first_open_day = closings[-1].first_open_day if closings else date.min
 
     @classmethod
-    def read(cls, days: DayRange) -> MoneyBooks:
-        """Return the books of these days, with the closings that are valid now and their time zones."""
+    def read(cls, days: DayRange, sum_bookings: SumBookings | None = None) -> MoneyBooks:
+        """Return the books of these days, with the closings that are valid now and their time zones.
+
+        The books of several locations can share a cached `journal.total` as their `sum_bookings`.
+        """
         closings = closing_rows.list_valid()
-        return cls(replace(days, timezone=calendars.timezone_of(days.location, days.timezone, closings)), closings)
+        timezone = calendars.timezone_of(days.location, days.timezone, closings)
+        return cls(replace(days, timezone=timezone), closings, sum_bookings)
 
     def total(self) -> Figures:
         """Return the sum of the days, with the corrections that show on them."""
@@ -139,13 +146,13 @@ class MoneyBooks:
         if self.closings and days.start <= self.first_open_day:
             whole.add_all(self.find_corrections(self.closings[-1]))
         start = clocks.bounds_of_day(max(days.start, self.first_open_day), days.timezone)[0]
-        return whole.add_all(journal.total(start, days.bounds[1]).at(days.location))
+        return whole.add_all(self._sum_bookings(start, days.bounds[1]).at(days.location))
 
     def find_balances(self) -> Figures:
         """Return the running totals at the end of the last day."""
         days = self.days
         if days.end >= self.first_open_day:
-            return journal.total(journal.FIRST_TIME, days.bounds[1]).at(days.location)
+            return self._sum_bookings(journal.FIRST_TIME, days.bounds[1]).at(days.location)
         return MoneyBooks(replace(days, start=date.min), self.closings).total()
 
     def sum_by_day(self) -> dict[date, Figures]:
@@ -153,7 +160,7 @@ class MoneyBooks:
         days = self.days
         sums = {row.day: Figures(row.figures) for row in self._list_closed_rows()}
         for day in journal.list_local_days(max(days.start, self.first_open_day), days.end, days.timezone):
-            sums[day] = journal.total(*clocks.bounds_of_day(day, days.timezone)).at(days.location)
+            sums[day] = self._sum_bookings(*clocks.bounds_of_day(day, days.timezone)).at(days.location)
         return sums
 
     def list_corrected(self) -> list[MonthClosing]:
@@ -168,7 +175,7 @@ class MoneyBooks:
             rows = closing_rows.list_money(following.closing_id, location, day, day)
             return Figures(rows[0].corrections) if rows else Figures()
         end = clocks.bounds_of_day(closing.last_day, self.days.timezone)[1]
-        return subtract(journal.total(journal.FIRST_TIME, end).at(location), read_totals(closing, location))
+        return subtract(self._sum_bookings(journal.FIRST_TIME, end).at(location), read_totals(closing, location))
 
     def find_day(self, at: datetime, received_at: datetime | None) -> date:
         """Return the day on which a booking shows: its own, or the first one that was open when it arrived."""

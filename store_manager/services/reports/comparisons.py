@@ -14,6 +14,7 @@ from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.sales_totals import Dimension, to_money
 from store_manager.services.money import journal, summaries
 from store_manager.services.reports import cost_of_sales
+from store_manager.services.reports.closed_money import MoneyBooks
 from store_manager.services.reports.paid_sales import PaidReading
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import locations, shop
@@ -68,7 +69,7 @@ def _compare(
         with long_reports.step(number / len(names), (number + 1) / len(names)):
             sold = sales_totals.total(reading.find_paid(Subject(code, Dimension.TIME), timezone).values())
             costed = cost_of_sales.total(costs.sum_days(own_days, Dimension.CLERK, reading).values())
-        booked = summaries.Summary(find_booked(*own_days.bounds).at(code))
+        booked = summaries.Summary(MoneyBooks.read(own_days, find_booked).total())
         found.append(
             LocationFigures(
                 code,

@@ -135,6 +135,16 @@ def test_late_facts_leave_a_closed_month_alone_and_show_on_the_first_open_day(ap
     assert audit() == []
 
 
+def test_the_comparison_of_the_shops_has_the_takings_and_taxes_of_the_books(api, travel):
+    api.close("2019-12")
+    travel.by(minutes=1)
+    api.sell_lamp(sold_at=NEW_YEARS_EVE)
+
+    for period, expected in ((DECEMBER, ("459.90", "59.90")), (JANUARY, ("114.98", "14.98"))):
+        assert api.get(f"/orders/reports/takings?{period}")["takings"] == expected[0]
+        assert pick(api.get(f"/orders/reports/locations?{period}")["locations"][-1], "takings taxes") == expected
+
+
 def test_a_correction_is_closed_with_its_month_and_a_later_one_goes_on_to_the_next(api, travel):
     api.sell_lamp(sold_at=NEW_YEARS_EVE)
     api.close("2019-12")
