@@ -83,7 +83,8 @@ def respond(representation: Representation, content: dict[str, Any]) -> Table:
     columns = sorted(names, key=lambda name: last.index(name) if name in last else -1)
     writer = csv.writer(text)
     writer.writerow(columns)
-    totals = {name for name, field in representation.model.items() if isinstance(field, MoneyField)}
+    amounts = (name for name, field in representation.model.items() if isinstance(field, MoneyField))
+    totals = {name for name in amounts if columns.count(name) == 1}  # an entry's field hides one of the same name
     for number, row in enumerate(_list_rows(representation.model, representation.rows, content)):
         # A report's own amounts stand only in its first row, so that the sum of their column is right.
         writer.writerow(None if number and name in totals else row.get(name) for name in columns)

@@ -14,6 +14,7 @@ from tests.support.shop import shops
 from tests.support.shop.cards import Books
 from tests.support.shop.tills import configured_shop, pick
 from tests.support.shop.trade_customers import Trader
+from tests.support.spreadsheets import rows_of
 from tests.support.upgrades import unfinished_upgrade
 
 
@@ -64,6 +65,12 @@ def test_an_overpayment_is_a_credit_that_pays_the_next_sale(trader):
     assert pick(trader.get(trader.path), "debt available") == ["-1.00", "101.00"]
     sale = trader.buy()
     assert (pick(trader.get(f"{trader.path}/statement"), "debt not_due"), trader.audit(sale)) == (["10.50"] * 2, [])
+
+
+def test_each_row_of_a_statements_table_has_the_debt_that_it_left(trader):
+    trader.pay("47.00", "BANK_TRANSFER")
+    rows = rows_of(trader.request("GET", f"{trader.path}/statement", Accept="text/csv"))
+    assert [pick(row, "debt available") for row in rows] == [["46.00", "101.00"], ["-1.00", ""]]
 
 
 def test_an_overpayment_can_be_paid_out_or_undone(trader):
