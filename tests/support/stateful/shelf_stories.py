@@ -147,7 +147,10 @@ def _take(step: Step, staff: Staff) -> None:
 def _read_page(staff: Staff, first: date, last: date, location: str) -> dict[str, int]:
     """Read the page without its comparison with the sales report, which is slow, and has no line of the accountant."""
     no_steps = dict.fromkeys((*revenue_steps.STEPS, *revenue_steps.NOTES), Decimal(0))
-    with patch.object(sales, "sum_by_day", lambda _: []), patch.object(revenue_steps, "sum_orders", lambda _: no_steps):
+    with (
+        patch.object(sales, "sum_by_day", return_value=[]),
+        patch.object(revenue_steps, "sum_orders", return_value=no_steps),
+    ):
         page = staff.get(f"/journal/period?from={first}&to={last}&location={location}")
     return {line: cents(page[line]) for line in (*_FLOWS, *_BALANCES)}
 
