@@ -108,5 +108,5 @@ def _format_json(value: Any, level: int = 0) -> str:
     else:
         brackets = "[]"
         entries = [_format_json(inner, level + 1) for inner in value]
-    indent = "\n" + "  " * level
-    return brackets[0] + ",".join(f"{indent}  {entry}" for entry in entries) + indent + brackets[1]
+    indent = "\n" + "\t" * level
+    return brackets[0] + ",".join(f"{indent}\t{entry}" for entry in entries) + indent + brackets[1]
