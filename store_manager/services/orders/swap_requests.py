@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid4
 
 from store_manager.dao import order_addresses as address_rows
-from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OutcomeUnknown, StoreError
+from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OutcomeUnknown, StockShort, StoreError
 from store_manager.models.orders import OrderStatus
 from store_manager.services.access import approvals
+from store_manager.services.catalogue import ordered_products
 from store_manager.services.documents import promises
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import (
@@ -126,12 +127,15 @@ def _decide(wish: Wish, key: IdempotencyKey, new_order: Order) -> Order:
     if swap_endings.is_decided(old_order, new_order):
         key.mark_replayed()
         return new_order
+    is_only_call = head.version == FIRST_VERSION  # a call that takes over moves the version on
     try:
         check_version(old_order.head.version, head.old_version)
         # 2. Reserve the new goods, and list their order.
         short = _reserve(new_order, old_order, wish)
         if not short:
             order_listings.add(new_order)
+        may_decide = not short and not ordered_products.has_switch(new_order.lines, may_be_old=not is_only_call)
+        if may_decide:
             sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
             # 3. Cancel the old units. From here on they are swapped.
             fulfilments.give_up(
@@ -152,10 +156,12 @@ def _decide(wish: Wish, key: IdempotencyKey, new_order: Order) -> Order:
             return pending.resume(new_order, again)
         except OrderGivenUp:
             raise refusal from None
-    is_only_call = head.version == FIRST_VERSION  # a call that takes over moves the version on
-    if is_only_call or swap_endings.prevent(new_order):
+    if not (is_only_call or swap_endings.prevent(new_order)):
+        return new_order
+    if short:
         return pending.reject(new_order, short, again)
-    return new_order
+    error = OrderGivenUp("The tracking of a product has just been switched; nothing was swapped.")
+    return pending.give_up(new_order, error, again)
 
 
 def _reserve(new_order: Order, old_order: Order, wish: Wish) -> list[reservations.ShortProduct]:
@@ -175,4 +181,21 @@ def _reserve(new_order: Order, old_order: Order, wish: Wish) -> list[reservation
         made_by=new_order.name_for(OrderStatus.PENDING),
         location=location,
     )
-    return reserve(others, allow_short=wish.basket.allow_short) or reserve(covered, allow_short=True)
+    short = reserve(others, allow_short=wish.basket.allow_short) or reserve(covered, allow_short=True)
+    if not short and not wish.basket.allow_short:
+        _require_still_covered(new_order, {one: freed[one] for one in covered if demand[one] > freed[one]})
+    return short
+
+
+def _require_still_covered(new_order: Order, freed: dict[UUID, int]) -> None:
+    """Raise `StockShort` if the freed units won't end a reservation's shortage: another sale came just before it."""
+    demand = new_order.stock_demand
+    stocks = balances.find_many(freed, new_order.location) if freed else {}
+    short = [
+        reservations.ShortProduct(product_id, demand[product_id], max(demand[product_id] - missing, 0))
+        for product_id, units in freed.items()
+        if (missing := Balance.of(stocks.get(product_id)).short - units) > 0
+    ]
+    if short:
+        message = "There is not enough stock for this swap; nothing was changed."
+        raise StockShort(message, lines=pending.describe_short_lines(short, new_order))

@@ -7,10 +7,12 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
+from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, swap_endings
 from store_manager.services.recovery import recovery
+from store_manager.services.stock import reservations
 from tests.support.shop.previews import list_announced
 from tests.support.shop.sale_items import CARD, new_item, pick, stock_of
 
@@ -164,6 +166,35 @@ def test_goods_that_a_colleague_hands_over_meanwhile_are_not_swapped(api, monkey
     monkeypatch.setattr(fulfilments, "give_up", come_second)
     swap(api, old, red, blue, 412)
     assert (*pick(read(api, old), "status paid_back"), stock_of(blue)) == ("FULFILLED", "0.00", (50, 0))
+
+
+def test_a_swap_for_more_of_the_same_does_not_get_the_last_unit_that_a_colleague_has_just_taken(api, monkeypatch):
+    cheese = new_item("1.00", on_hand=2)
+    old = paid_order(api, cheese)
+    reserve, taken = reservations.reserve, []
+
+    def come_second(*arguments, **options):
+        monkeypatch.setattr(reservations, "reserve", reserve)
+        if not taken:
+            taken.append(api.place(cheese))
+        return reserve(*arguments, **options)
+
+    monkeypatch.setattr(reservations, "reserve", come_second)
+    refusal = swap(api, old, cheese, cheese | {"quantity": 2}, 409)
+    assert (refusal["code"], *pick(refusal["lines"][0], "requested available")) == ("STOCK_SHORT", 2, 1)
+    assert (read(api, old)["status"], stock_of(cheese)) == ("PAID", (2, 2))
+    api.on(taken[0], verb="DELETE")
+    assert swap(api, old, cheese, cheese | {"quantity": 2})["new_order"]["waiting"] is False
+
+
+def test_a_switch_of_the_new_goods_tracking_stops_a_simultaneous_swap(api, before):
+    red, blue = new_item("10.00"), new_item("10.00", on_hand=0)
+    old = paid_order(api, red)
+    path = f"/products/{blue['product_id']}"
+    api.call("PATCH", path, tracked=False)
+    before(order_rows, "insert", lambda: api.call("PATCH", path, tracked=True))  # the swap has read the product
+    assert swap(api, old, red, blue, 503)["code"] == "ORDER_GIVEN_UP"
+    assert pick(read(api, old), "status paid_back") == ("PAID", "0.00")
 
 
 def test_an_address_goes_to_all_goods_that_went_to_the_same_place(api):
