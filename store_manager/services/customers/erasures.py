@@ -12,6 +12,7 @@ An older release may have left a marked row without an intent. A repeated reques
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
@@ -31,12 +32,17 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.system import leases
 from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
     from uuid import UUID
 
     from store_manager.models.orders import Order
+
+ANNOUNCEMENT_S = 60
+"""How long a request that has died keeps the erasure waiting of a customer to whom it was giving an order."""
 
 
 def erase(user_id: UUID, version: int | None) -> None:
@@ -84,8 +90,7 @@ def _holds_money(order: Order) -> bool:
 
 def require_payable(order: Order) -> None:
     """Raise `OrderStateConflict` if the erasure of an order's customer has begun. Ask after reading the order."""
-    user = user_rows.find(order.head.user_id, serial=True) if order.head.user_id else None
-    if user and (user.erasure_begun_at or user.state == ResourceState.DELETED):
+    if order.head.user_id and _has_begun(order.head.user_id):
         message = (
             "The customer of this order is erased, so it takes no payment. "
             "Remove or replace the customer with PUT /orders/{order_id}/customer, or cancel the order."
@@ -93,8 +98,40 @@ def require_payable(order: Order) -> None:
         raise OrderStateConflict(message, order_status=order.head.status)
 
 
+@contextmanager
+def giving_order(order: Order, user_id: UUID | None) -> Iterator[None]:
+    """Surround the writes that give an order this customer. Raises `OrderStateConflict` if the erasure has begun.
+
+    An erasure finds only the orders that are listed under the customer. So one that holds money announces itself.
+    """
+    if user_id is None or order.head.status not in OPEN_STATUSES or not _holds_money(order):
+        yield
+        return
+    name = _name_announcement(user_id)
+    is_new = leases.announce(name, ANNOUNCEMENT_S)
+    is_erased = _has_begun(user_id)
+    if not is_erased:
+        yield
+    if is_new:
+        leases.withdraw(name)
+    if is_erased:
+        message = "This customer is being erased, and can't get an order that has a payment."
+        raise OrderStateConflict(message, order_status=order.head.status)
+
+
+def _name_announcement(user_id: UUID) -> str:
+    return f"order for {user_id}"
+
+
+def _has_begun(user_id: UUID) -> bool:
+    user = user_rows.find(user_id, serial=True)
+    return bool(user and (user.erasure_begun_at or user.state == ResourceState.DELETED))
+
+
 def _stop_payments(user_id: UUID) -> bool:
     """Make the payments fail that have not seen a customer's mark; return False if an open order holds money."""
+    if leases.is_any_announced([_name_announcement(user_id)]):
+        raise OutcomeUnknown("The erasure has begun, and waits for a change of an order; send the request again.")
     return all(_fence_unpaid(order.head.order_id, user_id) for order in open_orders.find_of_customer(user_id))
 
 

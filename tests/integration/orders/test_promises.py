@@ -336,3 +336,20 @@ def test_an_order_takes_no_deposit_while_its_customer_is_being_erased(shop, befo
     order = shop.order_of(1, user_id=user_id)
     before(accounts, "close", lambda: shop.on(order, "payment", method="CARD", amount="0.50", status=409))
     shop.call("DELETE", f"/users/{user_id}", status=204)
+
+
+def test_a_paid_order_gets_no_customer_who_is_being_erased(shop, before):
+    user_id = shop.new_customer()
+    order = shop.on(shop.order_of(1), "payment")
+    before(accounts, "close", lambda: shop.on(order, "customer", "PUT", user_id=user_id, status=409))
+    shop.call("DELETE", f"/users/{user_id}", status=204)
+    assert shop.get(f"/orders/{order['order_id']}")["user_id"] is None
+
+
+def test_an_erasure_waits_for_a_paid_order_that_is_just_getting_its_customer(shop, before):
+    user_id = shop.new_customer()
+    order, path = shop.on(shop.order_of(1), "payment"), f"/users/{user_id}"
+    before(order_rows, "set_customer", lambda: shop.call("DELETE", path, status=503))
+    shop.on(order, "customer", "PUT", user_id=user_id)
+    assert numbers_in(shop.call("DELETE", path, status=409)) == [order["number"]]
+    assert shop.get(path)["phone"] == PHONE
