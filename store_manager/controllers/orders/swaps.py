@@ -70,7 +70,6 @@ class Swaps(StoreResource):
         {201: Answer("Both orders; `Location` is the new one", SWAP, located=True)},
         body=SWAP_NEW,
         needs=MANAGER,
-        partly_open_to="give_up_items",
         refuses=(*_OF_ORDERS, GiftCardNotFound, UpgradeUnfinished),
     )
     def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:

@@ -33,6 +33,9 @@ INCLUDED: Mapping[str, frozenset[str]] = {
 }
 """Whose operations each ready-made role has."""
 
+IMPLIED: Mapping[str, str] = {"give_up_items": "swap_items"}
+"""What a role also gets with an operation, because several calls could do the same. So it can approve that too."""
+
 
 def names_with(operation: str, needed: str) -> list[str]:
     """Return the ready-made roles that may use an operation with this need."""
@@ -73,5 +76,5 @@ def resolve(needs: Mapping[str, str], own: Iterable[str] = ()) -> dict[str, froz
                     f"{', '.join(ready)}",
                     setting="STORE_ROLES",
                 )
-            roles[role] |= ready.get(part, {part})
+            roles[role] |= ready.get(part, {part, IMPLIED.get(part, part)})
     return roles

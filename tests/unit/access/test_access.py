@@ -401,3 +401,9 @@ def test_no_traceback_shows_a_key(capsys: pytest.CaptureFixture[str], monkeypatc
     shown = capsys.readouterr().err
     assert "ValueError" in shown
     assert secret not in shown
+
+
+def test_an_own_role_that_cancels_units_can_also_swap_them_and_so_approve_a_swap():
+    needs = {"give_up_items": roles.MANAGER, "swap_items": roles.MANAGER, "place_order": roles.CLERK}
+    found = roles.resolve(needs, ["senior=clerk+give_up_items", "junior=clerk"])
+    assert ("swap_items" in found["senior"], "swap_items" in found["junior"]) == (True, False)
