@@ -135,3 +135,60 @@ def test_a_swap_that_a_till_of_the_previous_release_has_stored_is_ended(page, si
     page.reload()
     page.see(old["number"])
     page.see_no("was interrupted")
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_the_swap_of_a_colleague_does_not_pass_for_the_stored_one(page, site, seller):
+    tea = site.product(price="10.00")
+    old = seller.place(tea, 1, {"method": "CARD"})
+    own, other = (site.post("/orders", {"items": [{"product_id": tea["product_id"], "quantity": 1}]}) for _ in range(2))
+    site.post(f"/orders/{old['order_id']}/cancellations", {"swap_to": other["order_id"]})
+    open_order(page, old)
+    swap = {"id": own["order_id"], "orderId": old["order_id"], "number": old["number"], "newNumber": own["number"]}
+    page.driver.execute_async_script(STORE_FORMER_SWAP, swap | {"entryCount": 1})
+    page.reload()
+    page.click("Finish or drop the swap")
+    page.see("Nothing was swapped.")
+    assert seller.read(own)["status"] == "CANCELLED"
+
+
+ANSWER_AS_FORMER_SERVER = """
+const fetchNow = window.fetch;
+window.formerParts = arguments[0];
+window.fetch = async (address, options) => {
+  if (window.formerParts === "previews" && String(address).endsWith("/preview")) {
+    return Response.json({ code: "NOT_FOUND", title: "No such path" }, { status: 404 });
+  }
+  const response = await fetchNow(address, options);
+  if (window.formerParts !== "actions" || !/orders.[0-9a-f-]{36}$/.test(String(address))) {
+    return response;
+  }
+  const { actions, refundable, correctable_entries, carried_over, ...order } = await response.json();
+  return Response.json(order, { headers: response.headers });
+};
+"""
+
+
+def test_an_order_from_a_server_of_the_previous_release_says_why_it_has_no_buttons(page, site, seller):
+    tea = site.product()
+    first, second = seller.sell(tea), seller.sell(tea)
+    open_order(page, first)
+    page.driver.execute_script(ANSWER_AS_FORMER_SERVER, "actions")
+    page.driver.execute_script("location.hash = arguments[0]", f"#/orders/{second['order_id']}")
+    page.see(second["number"], "A server of the previous version has answered")
+    page.see_no("Return items")
+    page.check("till-order-from-former-server")
+    page.driver.execute_script("window.formerParts = null")
+    page.click("Try again")
+    page.see("Return items")
+
+
+def test_no_refund_is_sent_whose_figures_no_server_has_shown(page, site, seller):
+    sale = seller.sell(site.product(price="10.00"))
+    open_order(page, sale)
+    page.driver.execute_script(ANSWER_AS_FORMER_SERVER, "previews")
+    page.click("Return items")
+    page.click("All")
+    page.click("Save the return")
+    page.wait(lambda: page.driver.find_elements("css selector", ".notice.bad, .failure"), "the refusal")
+    assert seller.read(sale)["paid_back"] == "0.00"

@@ -20,12 +20,16 @@ async function end({ id, orderId, number, newNumber, entryCount, till }) {
     return [t("swap_dropped")];
   }
   const placed = await call("GET", "/orders/{order_id}", { path });
-  const old = await call("GET", "/orders/{order_id}", { path: { order_id: orderId } });
+  const old = await call("GET", "/orders/{order_id}", { path: { order_id: orderId } }).catch((error) =>
+    error.status === 404 ? null : Promise.reject(error),
+  );
+  if (!old) {
+    return [t("swap_left_over", { number: newNumber })]; // a restore has lost it
+  }
   // Its cancellation has named the order's version, so only the very next change can be its own.
   const refunds = old.entries.slice(entryCount).filter(({ at }, _, [first]) => at === first.at);
-  const credits = refunds.filter(
-    (one) => one.purpose === "SWAP" && [null, newNumber].includes(one.linked_order_number),
-  );
+  // Until the upgrade is finished, only the reference names the new order. A server of 1.5.0 sends no purpose.
+  const credits = refunds.filter((one) => one.reference === `Swap to ${newNumber}` && one.purpose !== null);
   if (credits.length === 0) {
     const isUnused = placed.status === "CONFIRMED" && placed.entries.length === 0 && Number(placed.total) > 0;
     if (isUnused) {

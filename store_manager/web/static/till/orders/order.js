@@ -15,7 +15,7 @@ import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { locationName } from "../../ui/locations.js";
-import { Action } from "../../ui/notice.js";
+import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
@@ -167,6 +167,7 @@ export function OrderPage({ till, id, deposit }) {
     const { next, frequent, rare } = arrange(actions.filter(isOffered));
     const nextPane = [
       outcome && drawOutcome(outcome),
+      !order.actions && drawFormerServer(load.reload),
       h("div", { class: "order-standing" }, h(Customer, { order }), drawBalance(order)),
       order.location !== till.location && drawOtherLocation(till, order),
       h(
@@ -209,6 +210,10 @@ export function OrderPage({ till, id, deposit }) {
 
 /** @param {OrderAction} action @param {string} look */
 const drawAction = ({ name, label, run }, look) => h(Action, { key: name, class: look, run }, label);
+
+/** A server of 1.5.0 lists no actions. @param {() => Promise<void>} reload */
+const drawFormerServer = (reload) =>
+  h(Notice, { kind: "warn" }, h("p", null, t("former_server")), h(Action, { run: reload }, texts("ui")("retry")));
 
 /** @param {{ order: Order }} props */
 function Customer({ order }) {

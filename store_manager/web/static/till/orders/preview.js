@@ -15,6 +15,9 @@ import { texts } from "../../ui/texts.js";
 const t = texts("orders");
 const ui = texts("ui");
 
+/** These refusals are not about the body, so the step itself might pass. A server of 1.5.0 has no previews. */
+const NOT_OF_BODY = [401, 404];
+
 /**
  * Return the latest `figures` of a step, and their `notice`. `settle` waits for those of the present body. If the
  * store refuses that body, it gives null, and the step's own request says why.
@@ -35,7 +38,9 @@ export function usePreview({ order_id }, step, body) {
   }
   async function settle() {
     await asked.current.catch(load.reload);
-    return asked.current.catch((error) => (error instanceof Refused ? null : Promise.reject(error)));
+    return asked.current.catch((error) =>
+      error instanceof Refused && !NOT_OF_BODY.includes(error.status) ? null : Promise.reject(error),
+    );
   }
   const notice = load.error ? drawFailure(load.error) : drawPayback(latest.current);
   const { isLoading, reload } = load;
