@@ -138,7 +138,6 @@ def test_a_cached_order_is_sent_again_once_its_goods_or_its_customers_name_have_
     changes = [
         (("PUT", f"/stocks/{item['product_id']}", {"quantity": 1}), [False, "Zoé Roy"]),
         (("PATCH", f"/users/{user_id}", {"name": "Zoé Roy-Côté"}), [False, "Zoé Roy-Côté"]),
-        (("DELETE", f"/users/{user_id}"), [False, None]),
     ]
     for change, expected in changes:
         api.request(*change)
@@ -148,6 +147,10 @@ def test_a_cached_order_is_sent_again_once_its_goods_or_its_customers_name_have_
 
     api.request("PATCH", url, {"note": "The order itself has not changed"}, If_Match=tag)
     api.request("PATCH", url, {"note": "Now it has"}, status=412, If_Match=tag)
+
+    tag = api.request("GET", url).headers["ETag"]
+    api.request("DELETE", f"/users/{user_id}")
+    assert api.request("GET", url, status=200, If_None_Match=tag).json["customer_name"] is None
 
 
 def test_only_a_closed_order_without_a_customer_gets_304(api):
