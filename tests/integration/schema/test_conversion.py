@@ -32,6 +32,7 @@ from store_manager.services.upkeep import currency_changes
 from tests.support import backups
 from tests.support.database import keyspaces
 from tests.support.effects.shop import Shop
+from tests.support.servers.kubernetes import find_free_ports
 from tests.support.shop import shops
 from tests.support.upgrades import make_older, unfinished_upgrade
 
@@ -120,7 +121,9 @@ def test_an_older_store_is_refused_before_anything_changes(database, own):
 @pytest.mark.usefixtures("database")
 def test_a_command_refuses_an_older_store_and_names_the_conversion(own, command):
     make_older(TO_1_5)
-    printed = backups.run(replace(own, schema_behind="refuse"), *command, status=3 if command == ["audit"] else 1)
+    [port] = find_free_ports(1)
+    refusing = replace(own, schema_behind="refuse", http_port=port)
+    printed = backups.run(refusing, *command, status=3 if command == ["audit"] else 1)
     assert "`store-manager schema sync --servers-stopped`" in printed
 
 
