@@ -22,7 +22,7 @@ from store_manager.maintenance.audit.findings import Finding, GracePeriod, Sever
 from store_manager.maintenance.audit.verdicts import Verdict
 from store_manager.maintenance.backups import marks
 from store_manager.maintenance.backups.saving import with_long_timeouts
-from store_manager.schema import fences
+from store_manager.schema import fences, former_links
 from store_manager.services.shop import regions
 from store_manager.services.system import upgrades
 from store_manager.settings import load
@@ -126,6 +126,8 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
                     summary.looked_at[event.check] = event.looked_at
                     bars.update(event)
         if finish_upgrade and verdict.may_finish_upgrade:
+            if upgrades.is_finished():  # an earlier run may have died after it had opened the gate
+                former_links.convert()
             fences.finish_upgrade(database, settings)
         summary.unfinished_upgrades = [] if upgrades.is_finished() else [upgrades.RELEASE]
         advice = verdict.conclude(accept=accept)

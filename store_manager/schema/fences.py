@@ -59,3 +59,4 @@ def finish_upgrade(database: Database, settings: Settings, options: SyncOptions 
     if not upgrades.is_finished():
         former_links.convert()
         upgrades.record_finish(choose_finish_time(options))
+        former_links.convert()  # what the servers have written during the first scan

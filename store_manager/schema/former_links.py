@@ -1,6 +1,6 @@
 """Gives the swaps and exchanges that were made before the upgrade to 2.0 was finished their typed links.
 
-No server stores a link while the gate is closed, so these writes meet no other. Each is idempotent.
+The conversion runs before the gate opens, and again afterwards. Each run adds only the links that are missing.
 """
 
 from __future__ import annotations
@@ -26,18 +26,25 @@ def convert() -> None:
     """Link each refund that was meant for new goods to their order, and that order's payments back."""
     for page in scanned_rows.scan_orders():
         for order in page.items:
-            if any(entry.link and entry.link.order_id is None for entry in order.entries):
+            if _list_former_refunds(order):
                 retry_until_response(partial(_convert_order, order), TRANSIENT_ERRORS)
 
 
+def _list_former_refunds(order: Order) -> list[Entry]:
+    """Return the refunds that were stored without their links. A converted one may have been spent since."""
+    return [entry for entry in order.entries if entry.kind == EntryKind.REFUND and entry.link and entry.link.is_late]
+
+
 def _convert_order(old_order: Order) -> None:
-    """Link an old order and its new ones. It is written last, so that a second run finds it after a crash."""
+    """Link an old order and its new ones."""
     found: dict[int, Link] = {}
     new_orders: dict[Link, Order] = {}
-    for refund in old_order.entries:
-        if refund.link and refund.link.order_id is None and (new_order := _find_new_order(old_order, refund)):
-            found[refund.number] = link = Link(refund.link.purpose, new_order.head.order_id)
+    for refund in _list_former_refunds(old_order):
+        if refund.link and (new_order := _find_new_order(old_order, refund)):
+            link = Link(refund.link.purpose, new_order.head.order_id)
             new_orders[link] = new_order
+            if refund.link.order_id is None:
+                found[refund.number] = link
     for link, new_order in new_orders.items():
         links.store(new_order.head.order_id, _link_payments(new_order, old_order.with_links(found), link.purpose))
     links.store(old_order.head.order_id, found)
@@ -56,7 +63,7 @@ def _link_payments(new_order: Order, old_order: Order, purpose: str) -> dict[int
     """Return the links of the payments that have spent the old order's refunds."""
     order_id = new_order.head.order_id
     found: dict[int, Link] = {}
-    for payment in new_order.entries:
+    for payment in (entry for entry in new_order.entries if entry.link is None):
         is_named = purpose == Purpose.EXCHANGE or link_references.read_other_number(payment) == old_order.number
         earlier = new_order.with_links(found).entries[: payment.number - 1]
         if payment.kind == EntryKind.PAYMENT and is_named and links.is_covered(payment, earlier, old_order, order_id):

@@ -4,12 +4,14 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
 from store_manager.models.journal import Figure
 from store_manager.schema import fences
 from store_manager.services.money import bookings
 from store_manager.services.orders import sales
+from store_manager.services.system import upgrades
 from tests.support.shop.sale_items import CARD, new_item
 from tests.support.upgrades import unfinished_upgrade
 
@@ -116,6 +118,32 @@ def test_other_credit_of_the_customer_does_not_pass_for_that_of_a_swap(api):
     old = api.on(paid_order(api, new_item("10.00"), user_id=user_id), "cancellations", swap_to=new["order_id"])
     payment = {"store_credit": user_id, "amount": "11.50", "reference": f"Swap from {old['number']}"}
     assert list_links(api.on(new, "payment", payments=[payment, payment])) == [("SWAP", old["order_id"]), (None, None)]
+
+
+def test_what_is_swapped_or_exchanged_during_the_conversion_is_linked_too(api, database, settings, monkeypatch):
+    item, record_finish, made = new_item("10.00"), upgrades.record_finish, {}
+    with unfinished_upgrade():
+        new = api.place(item)
+        old = api.on(paid_order(api, item), "cancellations", swap_to=new["order_id"])
+
+        def trade_and_finish(moment):
+            api.on(new, "payment", store_credit=old["order_id"], reference=f"Swap from {old['number']}")
+            made.update(exchange(api, api.sell(item), item, item))
+            record_finish(moment)
+
+        monkeypatch.setattr(upgrades, "record_finish", trade_and_finish)
+        fences.finish_upgrade(database, settings)
+        assert list_refunds(api.on(new, verb="DELETE")) == [("CARD", "11.50", "0.00")]
+        assert list_refunds(api.on(made["sale"], "returns", items=[item])) == [("CARD", "11.50", "0.00")]
+
+
+def test_a_server_that_has_not_noticed_the_end_of_the_upgrade_links_an_exchange(api):
+    item = new_item("10.00")
+    with unfinished_upgrade():
+        sold = api.sell(item)
+        metadata_rows.record(upgrades.OLDEST_RELEASE, upgrades.RELEASE)
+        assert not upgrades.is_finished()
+        assert list_links(exchange(api, sold, item, item)["sale"]) == [("EXCHANGE", sold["order_id"])]
 
 
 def test_links_from_before_the_end_of_the_upgrade_are_converted_by_it(api, database, settings):
