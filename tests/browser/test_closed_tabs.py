@@ -1,10 +1,22 @@
-"""The tab is closed while a step of an order has no response. The step is whole or absent, and the till says which."""
+"""The tab is closed while a step has no response. The step is whole or absent, and the till says which."""
+
+from unittest.mock import Mock
 
 import pytest
 
+from store_manager.errors import DatabaseUnavailable
+from store_manager.services.orders import sales
 from tests.support.browser.order_pages import scan
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import open_counter, open_line
 
 ARRIVES = pytest.mark.parametrize("arrives", [True, False], ids=["recorded", "lost"])
+
+LOSE_REQUEST = """
+const [path, fetchNow] = [arguments[0], window.fetch];
+window.fetch = (address, options) =>
+  String(address).endsWith(path) ? Promise.reject(new TypeError("lost")) : fetchNow(address, options);
+"""
 
 
 def open_order(page, order):
@@ -17,7 +29,7 @@ def send_and_close(page, site, button, path, *, arrives):
     if arrives:
         site.line.is_cut_by = path
     else:
-        site.line.is_cut = True
+        page.driver.execute_script(LOSE_REQUEST, path)  # the reads before it still arrive
     page.click(button)
     page.wait(lambda: page.driver.find_elements("css selector", ".notice.bad, .failure"), "the missing response")
     page.driver.get("about:blank")
@@ -105,6 +117,152 @@ def test_a_swap_has_its_paid_new_order_or_leaves_the_old_one_as_it_was(page, sit
     assert (seller.read(order)["status"], reserved) == (("CANCELLED", [0, 1]) if arrives else ("PAID", [1, 0]))
     page.click("Open the order")
     page.see("Hand over", mug["name"] if arrives else tea["name"])
+
+
+@ARRIVES
+def test_an_amount_is_refunded_or_not(page, site, seller, arrives):
+    sale = seller.sell(site.product(price="10.00"))
+    open_order(page, sale)
+    page.click("Refund an amount")
+    page.fill("Amount", "2")
+    page.see("To refund: $2.00 (Cash)")
+
+    send_and_close(page, site, "Save the refund", f"/orders/{sale['order_id']}/returns", arrives=arrives)
+
+    page.see("“Refund an amount”", "It was recorded. Give back $2.00 in cash." if arrives else "It was not recorded.")
+    assert seller.read(sale)["paid_back"] == ("2.00" if arrives else "0.00")
+
+
+@ARRIVES
+def test_a_payment_is_corrected_or_not(page, site, seller, arrives):
+    sale = seller.sell(site.product(price="10.00"))
+    open_order(page, sale)
+    page.click("Correct the payment method")
+
+    send_and_close(page, site, "Save the correction", f"/orders/{sale['order_id']}/payment", arrives=arrives)
+
+    page.see("“Correct the payment method”", "It was recorded." if arrives else "It was not recorded.")
+    assert seller.read(sale)["payment_method"] == ("CARD" if arrives else "CASH")
+
+
+@ARRIVES
+def test_a_change_of_the_items_has_its_refund_or_leaves_the_order_as_it_was(page, site, seller, arrives):
+    bike, bell = site.product(price="100.00"), site.product(price="10.00")
+    items = [{"product_id": one["product_id"], "quantity": 1} for one in (bike, bell)]
+    order = seller.place(bike, 1, {"method": "CARD", "amount": "30.00"}, items=items)
+    open_order(page, order)
+    page.click("Change the items")
+    open_line(page, bike)
+    page.click(f"Remove {bike['name']}")
+    page.click("Save the order")
+    page.see("To refund: $18.50 (Card)")
+
+    send_and_close(page, site, "Save and refund", f"/orders/{order['order_id']}/changes", arrives=arrives)
+
+    page.see("“Change the items”", "It was recorded. Refund $18.50 (Card)." if arrives else "It was not recorded.")
+    stored = seller.read(order)
+    assert (len(stored["lines"]), stored["paid_back"]) == ((1, "18.50") if arrives else (2, "0.00"))
+
+
+def begin_exchange(page, site, seller):
+    """Fill in the exchange of a sale of 11.50 for goods of 4.60. Return the sale and the new product."""
+    tea, mug = site.product(price="10.00"), site.product(price="4.00")
+    sale = seller.sell(tea)
+    open_order(page, sale)
+    page.click("Exchange")
+    page.fill(tea["name"], "1")
+    scan(page, mug["barcode"])
+    page.see("To refund: $6.90 (Cash)")
+    return sale, mug
+
+
+@ARRIVES
+def test_an_exchange_has_its_return_and_its_sale_or_neither(page, site, seller, arrives):
+    sale, mug = begin_exchange(page, site, seller)
+    on_hand = seller.on_hand(mug)
+
+    send_and_close(page, site, "Save the exchange", f"/orders/{sale['order_id']}/exchanges", arrives=arrives)
+
+    page.see(f"closed during “Exchange” of {sale['number']}")
+    page.see(
+        *(["It was recorded. The new order is", "Give back $6.90 in cash."] if arrives else ["It was not recorded."])
+    )
+    figures = (seller.read(sale)["paid_back"], seller.on_hand(mug))
+    assert figures == (("11.50", on_hand - 1) if arrives else ("0.00", on_hand))
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_the_sale_of_an_exchange_is_found_without_a_link(page, site, seller):
+    sale, mug = begin_exchange(page, site, seller)
+
+    send_and_close(page, site, "Save the exchange", f"/orders/{sale['order_id']}/exchanges", arrives=True)
+
+    page.see("It was recorded. The new order is", "Give back $6.90 in cash.")
+    page.click("Open the order")
+    page.see(mug["name"])
+
+
+def test_an_exchange_whose_sale_has_failed_does_not_pass_for_a_whole_one(page, site, seller, monkeypatch):
+    sale, _ = begin_exchange(page, site, seller)
+    monkeypatch.setattr(sales, "sell", Mock(side_effect=DatabaseUnavailable("No response")))
+
+    send_and_close(page, site, "Save the exchange", f"/orders/{sale['order_id']}/exchanges", arrives=True)
+
+    page.see("The return is recorded as store credit, but the new items are not sold.", "Give back $6.90 in cash.")
+    page.see_no("It was recorded.")
+
+
+@ARRIVES
+def test_a_return_without_a_receipt_has_its_refund_and_its_units_or_neither(page, site, seller, arrives):
+    tea = site.product(price="10.00")
+    on_hand = seller.on_hand(tea)
+    page.open("/counter#/orders")
+    page.click("Return without a receipt")
+    page.field("Scan what comes back")
+    scan(page, tea["barcode"])
+    page.see("To refund, with taxes $11.50")
+    page.click("Cash")
+    page.click("Save the return")
+    page.see("Refund $11.50?")
+
+    send_and_close(page, site, "Save the return", "/returns", arrives=arrives)
+
+    page.see("closed during “Return without a receipt” (")
+    page.see("It was recorded. Give back $11.50 in cash." if arrives else "It was not recorded.")
+    assert seller.on_hand(tea) == (on_hand + 1 if arrives else on_hand)
+
+
+@ARRIVES
+def test_a_debt_is_paid_or_not(page, site, seller, arrives):
+    name = f"Garage {unique_word()}"
+    user_id = site.post("/users", {"name": name})["user_id"]
+    site.call("PUT", f"/users/{user_id}/account", {"limit": 100})
+    seller.sell(site.product(price="10.00"), method="STORE_ACCOUNT", user_id=user_id)
+    open_counter(page)
+    page.click("Customer")
+    page.type(name)
+    page.click(name)
+    page.see("Owes $11.50")
+    page.click("Take a payment")
+    page.fill("Amount", "5")
+
+    send_and_close(page, site, "Save the payment", f"/users/{user_id}/account/payments", arrives=arrives)
+
+    page.see("“Take a payment · $5.00”", "It was recorded." if arrives else "It was not recorded.")
+    assert site.get(f"/users/{user_id}/account")["debt"] == ("6.50" if arrives else "11.50")
+
+
+@ARRIVES
+def test_a_float_is_added_or_not(page, site, seller, arrives):
+    page.open("/counter#/shift")
+    page.click("Add a float")
+    page.fill("Amount", "100")
+    path = f"/tills/{seller.till}/shifts/{seller.shift()['shift']}/cash-movements"
+
+    send_and_close(page, site, "Record", path, arrives=arrives)
+
+    page.see("“Add a float · $100.00”", "It was recorded." if arrives else "It was not recorded.")
+    assert seller.shift()["expected"] == ("100.00" if arrives else "0.00")
 
 
 STORE_FORMER_SWAP = """

@@ -53,12 +53,27 @@ const confirmOverpayment = (excess) =>
   confirm({ title: t("too_much", { amount: moneyOf(excess) }), text: t("too_much_text"), action: t("keep_as_credit") });
 
 /**
+ * @param {string} user_id @param {{ amount: string, method: string }} body
+ * @param {(key: string) => void} [noteKey]
+ */
+export const sendPayment = (user_id, body, noteKey) =>
+  callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }, noteKey);
+
+/**
  * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
  * `unpaid` also has what was written off. With an `invoice`, the form begins with what is due of it, and pays that first.
- * After a payment, `onDone` replaces `onClose`.
- * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, invoice?: { number: string, amount_due: string }, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown }} props
+ * After a payment, `onDone` replaces `onClose`. A till notes the request in its own `send`.
+ * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, invoice?: { number: string, amount_due: string }, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown, send?: typeof sendPayment }} props
  */
-export function PaymentDialog({ account, unpaid = account.debt, invoice, till: ownTill, onClose, onDone = onClose }) {
+export function PaymentDialog({
+  account,
+  unpaid = account.debt,
+  invoice,
+  till: ownTill,
+  onClose,
+  onDone = onClose,
+  send = sendPayment,
+}) {
   const { user_id } = account;
   const debt = Number(account.debt) > 0 ? account.debt : unpaid;
   const tills = ownTill === undefined ? (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]) : [];
@@ -92,12 +107,10 @@ export function PaymentDialog({ account, unpaid = account.debt, invoice, till: o
       till: till ?? undefined,
       invoice: invoice?.number,
     };
-    const payment = await callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }).catch(
-      (error) => {
-        const mustWait = invoice && error instanceof Refused && error.code === "UPGRADE_UNFINISHED";
-        return explainChangedDebt(mustWait ? new Mistake(t("pay_at_customer")) : error);
-      },
-    );
+    const payment = await send(user_id, body).catch((error) => {
+      const mustWait = invoice && error instanceof Refused && error.code === "UPGRADE_UNFINISHED";
+      return explainChangedDebt(mustWait ? new Mistake(t("pay_at_customer")) : error);
+    });
     if (till && till === deviceTill()) {
       openDrawerFor([body]);
     }

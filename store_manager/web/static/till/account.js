@@ -1,15 +1,29 @@
 // The account of the basket's customer: the credit that is left, and a payment towards the debt.
 
-import { describeAccount, findAccount, PaymentDialog } from "../shared/accounts.js";
+import { describeAccount, findAccount, PaymentDialog, sendPayment } from "../shared/accounts.js";
+import { money } from "../ui/formats.js";
 import { useLoad } from "../ui/loading.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { isEmpty } from "./basket/basket.js";
+import { awaitStep, noteStep } from "./offline/sent-steps.js";
+import { deriveId } from "./offline/slip-numbers.js";
 
 /** Load a customer's account. The offline till has none. @param {import("./till.js").Till} till @param {string | null | undefined} userId */
 export function useAccount(till, userId) {
   const { data, reload } = useLoad(async () => (till.isOnline ? findAccount(userId) : null), [userId, till.isOnline]);
   return { account: till.isOnline && data?.user_id === userId ? data : null, isAbsent: data === null, reload };
+}
+
+/** @type {typeof sendPayment} */
+function sendNoted(userId, body) {
+  /** @param {string} key */
+  function note(key) {
+    const label = `${texts("accounts")("take_payment")} · ${money(body.amount)}`;
+    const paymentId = deriveId(`/users/${userId}/account/payments`, key);
+    noteStep(userId, { label, evidence: { kind: "debt_payment", userId, paymentId } });
+  }
+  return awaitStep(userId, sendPayment(userId, body, note));
 }
 
 /**
@@ -40,7 +54,7 @@ export function AccountLine({ till, userId, onServed }) {
           { type: "button", class: "quiet", onClick: () => setPaying(true) },
           texts("accounts")("take_payment"),
         ),
-      isPaying && h(PaymentDialog, { account, till: till.code ?? null, onClose, onDone }),
+      isPaying && h(PaymentDialog, { account, till: till.code ?? null, onClose, onDone, send: sendNoted }),
     ]
   );
 }

@@ -152,7 +152,7 @@ export function Notices({ till }) {
     h(Waiting, { till }),
     !till.isLocked && [
       h(RefusedMails, { till }),
-      till.may("get_order") && listInterrupted().map((step) => h(InterruptedStep, { key: step.orderId, till, step })),
+      till.may("get_order") && listInterrupted().map((step) => h(InterruptedStep, { key: step.subject, till, step })),
       till.may("place_order") && till.formerSwaps.map((swap) => h(FormerSwap, { key: swap.id, till, swap })),
       [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
     ],

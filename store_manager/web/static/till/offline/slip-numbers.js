@@ -30,11 +30,22 @@ function sha1(bytes) {
   return hash;
 }
 
+/** Return the UUID of version 5 for a name. @param {string} namespace @param {string} name */
+export function uuid5(namespace, name) {
+  const prefix = (namespace.match(/\w\w/g) ?? []).map((byte) => Number.parseInt(byte, 16));
+  const [first, second, third, fourth] = sha1([...prefix, ...new TextEncoder().encode(name)]);
+  const words = [first, (second & 0xffff0fff) | 0x5000, (third & 0x3fffffff) | 0x80000000, fourth];
+  const digits = words.map((word) => (word >>> 0).toString(16).padStart(8, "0")).join("");
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
+/** Return the id of what a POST makes. @param {string} path @param {string} key */
+export const deriveId = (path, key) => uuid5(KEY_NAMESPACE, `POST ${path}\n${key}`);
+
 /** Return the number of the order that a request makes, such as `7KQ4-M2XD`. @param {string} path @param {string} key */
 export function numberOfSlip(path, key) {
-  const namespace = (KEY_NAMESPACE.match(/../g) ?? []).map((byte) => Number.parseInt(byte, 16));
-  const [first, second] = sha1([...namespace, ...new TextEncoder().encode(`POST ${path}\n${key}`)]);
-  const places = (first * 256 + (second >>> 24)).toString(32).padStart(8, "0");
+  const firstBytes = deriveId(path, key).replace("-", "").slice(0, 10);
+  const places = Number.parseInt(firstBytes, 16).toString(32).padStart(8, "0");
   const digits = Array.from(places, (place) => DIGITS[Number.parseInt(place, 32)]).join("");
   return `${digits.slice(0, 4)}-${digits.slice(4)}`;
 }

@@ -13,6 +13,7 @@ import { h } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { sendItems } from "../checkout.js";
+import { awaitStep, noteChange } from "../offline/sent-steps.js";
 import { carryOutcome, outcomeOf } from "./outcome.js";
 import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
@@ -45,6 +46,9 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
   async function onSubmit({ method }) {
     const planned = await preview.settle();
     const payout = { expected_total: total, refund: planned?.refund, method: method || undefined, till: till.code };
+    if (unitsOf(order.paid) >= unitsOf(total)) {
+      noteChange(order, t("change_items"), "change");
+    }
     try {
       const saving = () =>
         sendItems(till, changed, ({ body, summary, ...target }) =>
@@ -54,7 +58,7 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
             summary: [...summary, ...describePayback(planned)],
           }),
         );
-      showSaved(await till.cart.hold(saving));
+      showSaved(await awaitStep(order.order_id, till.cart.hold(saving)));
     } catch (error) {
       if (till.cart.basket.order?.version !== changed.version) {
         onClose(); // the basket now shows what somebody else has made of the order

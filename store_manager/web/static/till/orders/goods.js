@@ -31,6 +31,8 @@ import { refresh } from "../checkout.js";
 import { CustomerDialog } from "../customer-dialogs.js";
 import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
+import { awaitStep, noteChange, noteStep } from "../offline/sent-steps.js";
+import { deriveId, uuid5 } from "../offline/slip-numbers.js";
 import { PaneHead } from "../panes.js";
 import { Picks } from "../picks.js";
 import { DiscountDialog } from "../sale-dialogs.js";
@@ -203,14 +205,17 @@ export function Exchange({ till, order, onEnd }) {
     if (await endIfChanged("changed_meanwhile")) {
       return;
     }
+    /** @param {string} key */
+    function note(key) {
+      const saleId = uuid5(deriveId(`/orders/${order.order_id}/exchanges`, key), "sale");
+      noteChange(order, t("step_exchange"), "exchange", saleId);
+    }
     /** @param {import("../shortages.js").Flag} flag */
     async function send(flag) {
       try {
-        const { returned: after, sale } = await callOnce("POST", "/orders/{order_id}/exchanges", {
-          path,
-          body: { ...body, ...flag },
-          summary,
-        });
+        const options = { path, body: { ...body, ...flag }, summary };
+        const request = callOnce("POST", "/orders/{order_id}/exchanges", options, note);
+        const { returned: after, sale } = await awaitStep(order.order_id, request);
         if (payments.length > 0) {
           await forgetParts(till, order.order_id);
         }
@@ -299,6 +304,12 @@ export function Exchange({ till, order, onEnd }) {
   ]);
 }
 
+/** @param {string} key */
+function noteUnlistedReturn(key) {
+  const orderId = deriveId("/returns", key);
+  noteStep("/returns", { label: t("unlisted_return"), evidence: { kind: "new_order", orderId } });
+}
+
 /** @param {{ till: Till }} props */
 export function UnlistedReturn({ till }) {
   const cart = useCart(till);
@@ -340,7 +351,10 @@ export function UnlistedReturn({ till }) {
       await confirm({ title, text: t("unlisted_question", { method: methodName(method) }), action: t("return_now") })
     ) {
       await book(async () => {
-        const returned = await callOnce("POST", "/returns", { body, summary });
+        const returned = await awaitStep(
+          "/returns",
+          callOnce("POST", "/returns", { body, summary }, noteUnlistedReturn),
+        );
         openDrawerFor(returned.entries);
         setOutcome(outcomeOf(t("returned"), returned, 0));
         cart.clear();

@@ -10,7 +10,7 @@ import { CustomerName, decimalOf, locationMark, orderTitle, statusMark, unitsOf 
 import { isReady } from "../../shared/orders/readiness.js";
 import { excessDepositRefunds } from "../../shared/orders/refunds.js";
 import { givenBack, worthOf } from "../../shared/orders/swap-links.js";
-import { call, newKey, Refused, serverNow } from "../../ui/api.js";
+import { call, newKey, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -24,7 +24,7 @@ import { paymentOf } from "../basket/tenders.js";
 import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { useLastKnown } from "../offline/known-views.js";
-import { awaitStep, noteSeen, noteStep } from "../offline/sent-steps.js";
+import { awaitStep, noteChange, noteSeen } from "../offline/sent-steps.js";
 import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { isQuoteNumber } from "../scan/codes.js";
 import { useScanField } from "../scan/scan-field.js";
@@ -55,6 +55,9 @@ const DIALOGS = {
 };
 
 /** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "swap"} Step */
+
+/** @type {Partial<Record<Step, import("../offline/sent-steps.js").OrderChange["kind"]>>} */
+const CHANGES_OF_MONEY = { return: "return", refund: "return", cancel: "end", correct: "correction" };
 
 /** @param {{ till: Till, id: string, deposit: string }} props */
 export function OrderPage({ till, id, deposit }) {
@@ -87,9 +90,9 @@ export function OrderPage({ till, id, deposit }) {
 
   /** @param {Order} order @param {Promise<Order>} request @param {string} sentence */
   async function finish(order, request, sentence) {
-    if (step === "return" || step === "refund" || step === "cancel") {
-      const before = { entries: order.entries.length, returns: order.returns.length, ends: step === "cancel" };
-      noteStep(id, { orderId: id, number: order.number, at: serverNow(), label: t(`step_${step}`), before });
+    const change = step && CHANGES_OF_MONEY[step];
+    if (change) {
+      noteChange(order, t(`step_${step}`), change);
     }
     try {
       const changed = await awaitStep(id, request);

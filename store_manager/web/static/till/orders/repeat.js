@@ -1,14 +1,14 @@
 // "Order again": shows what the same goods cost today, and then places the order.
 
 import { figures, nameUnits } from "../../shared/orders/labels.js";
-import { call, callOnce, serverNow } from "../../ui/api.js";
+import { call, callOnce } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { awaitStep, noteStep } from "../offline/sent-steps.js";
-import { numberOfSlip } from "../offline/slip-numbers.js";
+import { deriveId } from "../offline/slip-numbers.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
@@ -42,8 +42,8 @@ export async function orderAgain(order) {
   }
   /** @param {string} key */
   function note(key) {
-    const newNumber = numberOfSlip(`/orders/${order_id}/repeat`, key);
-    noteStep(order_id, { orderId: order_id, number, at: serverNow(), label: t("repeat"), newNumber });
+    const orderId = deriveId(`/orders/${order_id}/repeat`, key);
+    noteStep(order_id, { label: t("repeat"), order: { order_id, number }, evidence: { kind: "new_order", orderId } });
   }
   const request = { path: { order_id }, body: { expected_total: quote.total } };
   const placed = await awaitStep(order_id, callOnce("POST", "/orders/{order_id}/repeat", request, note));

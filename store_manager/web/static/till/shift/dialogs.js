@@ -13,6 +13,7 @@ import { Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { isMoney } from "../basket/tenders.js";
+import { awaitStep, noteStep } from "../offline/sent-steps.js";
 import { listTenders } from "../payment-step.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -22,16 +23,22 @@ const t = texts("shift");
 
 /** @type {Record<string, string[] | undefined>} */
 const USUAL_REASONS = { IN: ["change", "from_safe"], OUT: ["bank", "expense", "to_safe"] };
+const FIGURES = /** @type {const} */ ({ FLOAT: "float_added", IN: "cash_in", OUT: "cash_out" });
 
 /** @param {{ kind: "FLOAT" | "IN" | "OUT", shift: Shift, onClose: () => unknown }} props */
-export function CashDialog({ kind, shift: { till, shift }, onClose }) {
+export function CashDialog({ kind, shift: shown, onClose }) {
+  const { till, shift } = shown;
   const form = useForm({ amount: "", note: "" });
   /** @param {Values} values */
   async function onSubmit({ amount, note }) {
-    await callOnce("POST", "/tills/{till}/shifts/{shift}/cash-movements", {
+    const figure = FIGURES[kind];
+    const label = `${t(`record_${kind}`)} · ${money(amount)}`;
+    noteStep(figure, { label, evidence: { kind: "cash", till, shift, figure, before: shown[figure] } });
+    const request = callOnce("POST", "/tills/{till}/shifts/{shift}/cash-movements", {
       path: { till, shift },
       body: { kind, amount, note },
-    }).catch((error) => {
+    });
+    await awaitStep(figure, request).catch((error) => {
       const isTooMuch = error instanceof Refused && error.code === "INSUFFICIENT_BALANCE";
       throw isTooMuch ? new Mistake(t("too_much_out")) : error;
     });
