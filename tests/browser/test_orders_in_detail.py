@@ -17,7 +17,7 @@ def test_a_mistyped_voucher_gets_its_face_value(page, site, seller):
     page.fill("Face value", "15")
     page.check("order-face-value")
     page.click("Save the correction")
-    page.see("The payment now counts as: $15.00 · Voucher.", "$3.50")
+    page.see("The payment now counts as: $15.00 · Voucher.", "No change for the excess of $3.50.")
     page.check("order-corrected-face-value")
     assert seller.shift()["excess"] == "3.50"
 

@@ -308,6 +308,11 @@ ENTRY = Representation(
             example=NUMBER,
             **OPTIONAL,
         ),
+        "excess": MoneyField(
+            description="What a voucher was worth beyond what was charged; negative if a correction takes it off",
+            required=True,
+            example="0.00",
+        ),
     },
 )
 FLAG = Representation(
@@ -374,7 +379,7 @@ ORDER = single_order(
             required=True,
             example="0.00",
         ),
-        "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order"),
+        "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order", shown_orders.list_entries),
         "points": restx.Nested(
             POINTS.model, attribute=loyalty.summarise, required=True, description="Its customer's loyalty points"
         ),

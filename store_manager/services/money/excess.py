@@ -25,8 +25,12 @@ if TYPE_CHECKING:
 def sum_in(order: Order, entries: Iterable[Entry]) -> Decimal:
     """Return the excess in these entries of an order, as they were booked. A correction can take it off."""
     numbers = {entry.number for entry in entries}
-    booked = (entry for entry in order.entries if entry.number in numbers)
-    return sum((_find_in(order, entry) for entry in booked if _has_face_value(entry)), ZERO)
+    return sum((of_entry(order, entry) for entry in order.entries if entry.number in numbers), ZERO)
+
+
+def of_entry(order: Order, entry: Entry) -> Decimal:
+    """Return the excess in one of `order.entries`; negative if a correction takes it off."""
+    return _find_in(order, entry) if _has_face_value(entry) else ZERO
 
 
 def of_payment(order: Order, number: int) -> Decimal:

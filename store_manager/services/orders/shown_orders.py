@@ -6,6 +6,7 @@ No order stores these two. They are read for each response, so a delivery or an 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from decimal import Decimal
 from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
@@ -14,7 +15,10 @@ import structlog
 from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.errors import StoreError
+from store_manager.models.order_money import Entry
 from store_manager.models.orders import Order
+from store_manager.money import ZERO
+from store_manager.services.money import excess
 from store_manager.services.orders import waiting
 from store_manager.services.orders.sales import Sale
 
@@ -55,6 +59,18 @@ class ShownOrder(Order):
 @dataclass(frozen=True)
 class ShownSale(ShownOrder, Sale):
     """A completed sale as callers see it."""
+
+
+@dataclass
+class ShownEntry(Entry):
+    """An entry with the excess of its voucher, which depends on the rest of its order."""
+
+    excess: Decimal = ZERO
+
+
+def list_entries(order: Order) -> list[ShownEntry]:
+    """Return the entries of an order as callers see them."""
+    return [ShownEntry(**vars(entry), excess=excess.of_entry(order, entry)) for entry in order.entries]
 
 
 def show_all(orders: Sequence[Order], *, with_names: bool) -> list[ShownOrder]:

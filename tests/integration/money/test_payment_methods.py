@@ -98,6 +98,7 @@ def test_an_offline_sale_at_another_total_refunds_what_was_charged_and_not_the_v
     offer(counter, KEEPING)
     counter.items()
     sale = counter.sell_units(1, BY_VOUCHER, sold_at=clocks.system_time().isoformat(), expected_total="9.00")
+    assert pick(sale["entries"][0], "rounding excess") == ["1.50", "2.50"]
     assert closing_of(counter) == ({"VOUCHER": "11.50"}, "2.50", "-1.00")
     counter.take_back(sale, method="CASH")
     assert closing_of(counter) == ({"CASH": "-9.00", "VOUCHER": "11.50"}, "2.50", "0.00")
@@ -127,6 +128,7 @@ def test_a_mistyped_face_value_is_corrected_without_a_refund(counter):
         ["-10.00", "-1150.00", None],
         ["10.00", "11.50", "V-7"],
     ]
+    assert [one["excess"] for one in corrected["entries"]] == ["1140.00", "-1140.00", "1.50"]
     assert closing_of(counter) == ({"VOUCHER": "11.50"}, "1.50", "0.00")
     assert journal_of(counter, sale) == [("0.00", "1140.00"), ("1138.50", "0.00")]
     assert counter.get(f"/changes?id={sale['order_id']}")["changes"][0]["details"] == "face_value: 1150.00 → 11.50"

@@ -11,11 +11,11 @@ import { InvoiceButton } from "../invoices.js";
 import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { taxOf } from "../tax-parts.js";
-import { decimalOf, figures, methodName, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
+import { decimalOf, figures, methodName, moneyOf, nameUnits, unitsOf } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, lateMark, Readiness } from "./readiness.js";
-import { excessIn, zeroPayment } from "./refunds.js";
+import { zeroPayment } from "./refunds.js";
 import { givenBack, SwapLinks } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -128,7 +128,7 @@ function drawTotals(order) {
   ]);
 }
 
-/** @param {bigint} excess */
+/** A server of 1.5.0 names no excess. @param {bigint} excess */
 const drawExcess = (excess) =>
   excess > 0n && h("span", { class: "small" }, texts("payment")("excess_of", { amount: moneyOf(excess) }));
 
@@ -159,7 +159,7 @@ function Entries({ order }) {
       "div",
       { class: "order-summary" },
       entry === zeroPayment(order) ? t("final_receipt") : nameEntry(entry),
-      drawExcess(excessIn(order, entry, places())),
+      drawExcess(unitsOf(entry.excess ?? "0")),
       entry.kind === "REFUND" &&
         Number(entry.rounding) !== 0 &&
         h("span", { class: "small" }, t("rounded_from", { amount: money(entry.amount, currency) })),

@@ -1,7 +1,5 @@
 // Reads the units and the entries of an order. The store says what a step would pay back.
 
-import { sum, toUnits } from "../amounts.js";
-
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Order">} Order */
 /** @typedef {Schema<"OrderLine">} Line */
@@ -31,31 +29,6 @@ export const unpacked = ({ line, quantity }) => ({
   line: inUnits(line),
   quantity: quantity * (inUnits(line) === line ? 1 : (line.pack_units ?? 1)),
 });
-
-/**
- * Return the excess of a voucher in an entry, as `services/money/excess.py` does. A correction can take it off.
- * @param {Order} order @param {Schema<"OrderEntry">} entry @param {number} places
- */
-export function excessIn({ entries, flags }, entry, places) {
-  if (!hasFaceValue(entry)) {
-    return 0n;
-  }
-  const payment = entries.find(({ number }) => number === (entry.payment ?? entry.number)) ?? entry;
-  const payments = entries.filter((one) => one.kind === "PAYMENT");
-  const taken = sum(payments.map((one) => toUnits(one.amount, places) + toUnits(one.rounding, places)));
-  const charged = flags.find((flag) => flag.kind === "TOTAL")?.actual;
-  // What an offline till charged beyond the payment's amount is in its rounding too.
-  let difference = flags.some(({ kind }) => kind === "TOTAL" || kind === "CARD")
-    ? toUnits(payment.rounding, places)
-    : 0n;
-  if (hasFaceValue(payment)) {
-    difference = charged ? difference - (taken - toUnits(charged, places)) : 0n;
-  }
-  return toUnits(entry.rounding, places) + (Number(entry.tendered) < 0 ? difference : -difference);
-}
-
-/** @param {Schema<"OrderEntry">} entry */
-const hasFaceValue = ({ tendered, method }) => Boolean(tendered) && method?.trim().toUpperCase() !== "CASH";
 
 /** Return the payment of 0 that made an order paid, once its deposits covered its new total. @param {Order} order */
 export const zeroPayment = ({ entries, received_at }) =>
