@@ -286,6 +286,32 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
     assert wait_for_sellers(page, team, product_id) == {"Ada (OK: Marie)"}
 
 
+def test_a_large_overpayment_says_why_it_needs_a_manager(page, team):
+    name = unique_word()
+    user_id = team.owner.post("/users", json={"name": name}).json["user_id"]
+    path = f"/users/{user_id}/account"
+    team.owner.put(path, json={"limit": 500})
+    items = [{"product_id": team.product(price=40), "quantity": 1}]
+    team.owner.post("/sales", json={"items": items, "user_id": user_id, "payments": [{"method": "STORE_ACCOUNT"}]})
+    become(page, team.till_of(team.add("Ada")))
+    fill_basket(page, team)
+    page.click("Customer")
+    page.type(name)
+    page.click(name)
+    page.click("Take a payment")
+    page.fill("Amount", "9000")
+    page.click("Save the payment")
+    page.see("That would be $8,960.00 in change.")
+    page.click("Bank transfer")
+    page.click("Save the payment")
+    page.click("Keep the rest on the account")
+    page.see("Ada wants to take much more than a debt", "Bank transfer $9,000.00 Debt $40.00")
+    page.check("account-overpayment-approval")
+    page.click("Do not approve")
+    page.see("Check the amount, or ask a manager.")
+    assert team.owner.get(path).json["debt"] == "40.00"
+
+
 def test_a_paid_sale_gets_a_new_customer_with_a_managers_approval(page, team):
     body = {"items": [{"product_id": team.product(), "quantity": 1}], "payments": [{"method": "CARD"}]}
     path, name = "/orders/" + team.owner.post("/sales", json=body).json["order_id"], unique_word()

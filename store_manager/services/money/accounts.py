@@ -39,6 +39,9 @@ if TYPE_CHECKING:
     from store_manager.services.money.card_bookings import Booked
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
+ORDINARY_CREDIT_PERCENT = 10
+"""The credit that an ordinary overpayment may leave, as a part of the limit, or of the debt if that is higher."""
+
 find = card_rows.find_account
 
 
@@ -121,11 +124,13 @@ def take_payment(
     digest: str = "",
     reference: str | None = None,
     order_ids: Sequence[UUID] = (),
+    require_credit_right: Callable[[], None] = lambda: None,
 ) -> payouts.Payout:
     """Take a payment towards the debt or what was written off, once for each id. Only cash that clears one is rounded.
 
     It covers the sales of `order_ids` first, and what is too much stays as a credit. The method STORE_CREDIT spends
     the customer's store credit. `digest` identifies the request and its caller.
+    A credit lets the customer buy past the limit, so `require_credit_right` may refuse one that is not ordinary.
     Raises `InsufficientBalance`, `KeyReused`, `RequestInvalid`, `UpgradeUnfinished`.
     """
     spends_credit = methods.card_method(method) == methods.STORE_CREDIT
@@ -147,6 +152,7 @@ def take_payment(
         is_closed = not account.limit and unpaid <= 0
         if spends_credit or is_closed:
             _require_owed(unpaid, amount)
+        _check_overpayment(amount, unpaid, account.limit, require_credit_right)
         if step and amount != unpaid and amount % step:
             raise field_error("amount", f"must be a multiple of {step}: only cash that clears the debt is rounded")
         entry = payouts.PayoutEntry(
@@ -182,6 +188,13 @@ def take_payment(
     return payouts.Payout(
         payment_id, replace(entry, reference=done.payment_reference), posting, entry.operation != str(call_id)
     )
+
+
+def _check_overpayment(amount: Decimal, unpaid: Decimal, limit: Decimal, require_right: Callable[[], None]) -> None:
+    """Ask for the right to leave a large credit. An earlier credit counts too, because it makes `unpaid` negative."""
+    credit = amount - unpaid
+    if credit > max(limit, unpaid) * ORDINARY_CREDIT_PERCENT / 100:
+        require_right()
 
 
 def _is_decided_by_credit(account: CustomerAccount, key: str, *, spends_credit: bool) -> bool:

@@ -2,10 +2,13 @@
 
 /** These calls need the right to another operation, whose text would mislead. @type {Record<string, string | undefined>} */
 const WISHES = {
-  "batch_prices PUT /orders/{order_id}/customer": "pass_on_prices",
-  "return_items PATCH /orders/{order_id}": "overwrite_note",
+  "batch_prices PUT /orders/{id}/customer": "pass_on_prices",
+  "return_items PATCH /orders/{id}": "overwrite_note",
+  "set_account POST /users/{id}/account/payments": "overpayment",
 };
+
+const ID = /[0-9a-f-]{36}/i;
 
 /** Return the name of the text. @param {string} operation What the role lacks. @param {{ method: string, path: string }} call */
 export const wishOf = (operation, { method, path }) =>
-  `approve_${WISHES[`${operation} ${method} ${path}`] ?? operation}`;
+  `approve_${WISHES[`${operation} ${method} ${path.replace(ID, "{id}")}`] ?? operation}`;

@@ -54,10 +54,11 @@ const confirmOverpayment = (excess) =>
 
 /**
  * @param {string} user_id @param {{ amount: string, method: string }} body
+ * @param {string[]} summary What a colleague is asked to approve.
  * @param {(key: string) => void} [noteKey]
  */
-export const sendPayment = (user_id, body, noteKey) =>
-  callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }, noteKey);
+export const sendPayment = (user_id, body, summary, noteKey) =>
+  callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body, summary }, noteKey);
 
 /**
  * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
@@ -93,7 +94,11 @@ export function PaymentDialog({
     if (spendsCredit && given > min(credit, owed)) {
       return form.fail("amount", t("credit_at_most", { amount: moneyOf(min(credit, owed)) }));
     }
-    if (given > owed && method !== "CASH" && !(await confirmOverpayment(given - owed))) {
+    if (method === "CASH" && given - owed > MAX_CHANGE) {
+      return form.fail("amount", t("too_much_change", { amount: moneyOf(given - owed) }));
+    }
+    const isOverpayment = given > owed && method !== "CASH";
+    if (isOverpayment && !(await confirmOverpayment(given - owed))) {
       return;
     }
     const step = unitsOf(shop()?.cash_step ?? "0");
@@ -107,9 +112,13 @@ export function PaymentDialog({
       till: till ?? undefined,
       invoice: invoice?.number,
     };
-    const payment = await send(user_id, body).catch((error) => {
-      const mustWait = invoice && error instanceof Refused && error.code === "UPGRADE_UNFINISHED";
-      return explainChangedDebt(mustWait ? new Mistake(t("pay_at_customer")) : error);
+    const summary = [`${methodName(method)} ${money(body.amount)}`, `${t("debt")} ${moneyOf(owed)}`];
+    const payment = await send(user_id, body, summary).catch((error) => {
+      const code = error instanceof Refused && error.code;
+      if (isOverpayment && code === "OPERATION_NOT_ALLOWED") {
+        throw new Mistake(t("overpayment_refused"));
+      }
+      return explainChangedDebt(invoice && code === "UPGRADE_UNFINISHED" ? new Mistake(t("pay_at_customer")) : error);
     });
     if (till && till === deviceTill()) {
       openDrawerFor([body]);
@@ -155,7 +164,6 @@ export function PaymentDialog({
         placeholder: decimalInput(usualAmount),
         kind: "money",
         min: decimalOf(1n),
-        max: decimalOf(unitsOf(unpaid) + MAX_CHANGE),
       }),
       h(Field, {
         name: "method",

@@ -16,14 +16,14 @@ export function useAccount(till, userId) {
 }
 
 /** @type {typeof sendPayment} */
-function sendNoted(userId, body) {
+function sendNoted(userId, body, summary) {
   /** @param {string} key */
   function note(key) {
     const label = `${texts("accounts")("take_payment")} · ${money(body.amount)}`;
     const paymentId = deriveId(`/users/${userId}/account/payments`, key);
     noteStep(userId, { label, evidence: { kind: "debt_payment", userId, paymentId } });
   }
-  return awaitStep(userId, sendPayment(userId, body, note));
+  return awaitStep(userId, sendPayment(userId, body, summary, note));
 }
 
 /**
