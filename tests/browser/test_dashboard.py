@@ -82,7 +82,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     page.see("Revenue $50.00 +25% vs $40.00", "Number of sales 1 0% vs 1", "Margin $30.00 +25% vs $24.00")
     page.see("Average sale $50.00 +25% vs $40.00", "1 unpaid order $10.00 before tax", "an order counts as revenue")
     page.see_no("Loading")
-    assert "Card $50.00" in section(page, "Payments")
+    assert "Card $50.00" in section(page, "Takings")
     assert f"{tea['name']} $50.00 5 sold" in section(page, "Best sellers")
     assert section(page, "By clerk").endswith("Ada $50.00 1 sale")
     page.click("1 offline sale to check")

@@ -14,7 +14,10 @@ def test_a_gift_card_an_exchange_and_a_debt_count_once(page, site, seller):
     seller.sell(tea, 4, "STORE_ACCOUNT", user_id=user_id)
     site.post(f"/users/{user_id}/account/payments", {"amount": 15, "method": "CARD"} | at_till)
 
-    apart = "Not in the takings Gift card, spent $20.00 Charged to accounts $40.00 Debts paid or credited $15.00"
+    apart = (
+        "Not in the takings Gift card, spent $20.00 Charged to accounts $40.00 Customers\u2019 debts "
+        "Debts paid or credited $15.00 Debts that were paid with money are already in the takings."
+    )
     for name, address in (("shift", "/counter#/shift"), ("shift-report", "/counter#/shift/1")):
         page.open(address)
         page.see("Card (1) $15.00 Cash (1) $50.00 Takings $65.00", apart)

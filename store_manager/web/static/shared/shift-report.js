@@ -59,16 +59,27 @@ function balanceRows({ method, paid, refunded, total }) {
     // The old goods pay for the new ones. Something is left only if the two halves are in different shifts or days.
     return Number(total) ? [[t(`carried_${method}`), money(total)]] : [];
   }
-  const kind = method === "STORE_ACCOUNT" ? "account" : "balance";
+  if (method === "STORE_ACCOUNT") {
+    return Number(paid) ? [[t("account_paid"), money(paid)]] : [];
+  }
   return Object.entries({ paid, refunded })
     .filter(([, amount]) => Number(amount) !== 0)
-    .map(([side, amount]) => [t(`${kind}_${side}`, { method: methodName(method) }), money(amount)]);
+    .map(([side, amount]) => [t(`balance_${side}`, { method: methodName(method) }), money(amount)]);
 }
 
 /** What gift cards, store credit, points and accounts have paid or got. @param {Pick<Shift, "methods">} report */
 export function drawBalances({ methods }, heading = "h3") {
   const rows = methods.filter((one) => !one.is_money).flatMap(balanceRows);
-  return rows.length > 0 && [h(heading, null, t("without_money")), figures(rows)];
+  const lowered = methods.find(({ method, refunded }) => method === "STORE_ACCOUNT" && Number(refunded));
+  const parts = [
+    rows.length > 0 && [h(heading, null, t("without_money")), figures(rows)],
+    lowered && [
+      h(heading, null, t("debts")),
+      figures([[t("account_refunded"), money(lowered.refunded)]]),
+      h("p", { class: "soft small" }, t("debts_note")),
+    ],
+  ];
+  return parts.some(Boolean) && parts.filter(Boolean).flat();
 }
 
 /** @param {Shift} shift */

@@ -16,7 +16,7 @@ const colourOf = (method, place) => `series-${["CARD", "CASH"].indexOf(method ??
 /** @param {import("./cards.js").Scope} scope */
 export function PaymentsCard(scope) {
   const load = useFigures(scope, () => readTakings(scope.days));
-  return card(t("payments"), outlined(load, show), scope.addressOf("takings"));
+  return card(texts("shift")("takings"), outlined(load, show), scope.addressOf("takings"));
 }
 
 /** @param {Awaited<ReturnType<typeof readTakings>>} report */
