@@ -17,6 +17,11 @@ function shelfOf(products) {
   return { catalogue, shelf };
 }
 
+test("the product of the cancellation fees is not among the tiles", () => {
+  const { shelf } = shelfOf([product("Tea"), product("Cancellation fee", { sku: "CANCELLATION-FEE" })]);
+  assert.deepEqual(names(shelf.tilesOf()), ["Tea"]);
+});
+
 test("tiles are in the order of their names, and a family is one tile", () => {
   const { shelf } = shelfOf([
     product("Tea 10"),

@@ -1,7 +1,7 @@
 """*Order again*: a new order of the same goods, for the same customer, at today's prices.
 
 It keeps the location, the address, the order's note, the notes of its items and their open prices. It drops serial
-numbers, gift cards, discounts, promotion codes, the reference and the pick-up time.
+numbers, gift cards, fees, discounts, promotion codes, the reference and the pick-up time.
 """
 
 from __future__ import annotations
@@ -15,7 +15,15 @@ from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED
-from store_manager.services.orders import baskets, lifecycle, line_notes, placing, promotion_lines, quoted_baskets
+from store_manager.services.orders import (
+    baskets,
+    cancellation_fees,
+    lifecycle,
+    line_notes,
+    placing,
+    promotion_lines,
+    quoted_baskets,
+)
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -57,7 +65,8 @@ def preview(wanted: Repetition) -> Order:
 def list_goods(order: Order) -> list[OrderLine]:
     """Return the lines of an order that can be ordered again."""
     of_cards = (baskets.NO_PRODUCT, CARD_NOT_LOADED)
-    return [line for line in order.lines_as_sold if line.row.quantity > 0 and line.row.product_id not in of_cards]
+    sold = [line for line in order.lines_as_sold if line.row.quantity > 0 and line.row.product_id not in of_cards]
+    return [line for line in sold if line.row.sku != cancellation_fees.SKU]
 
 
 def _fill_basket(former: Order, wanted: Repetition) -> baskets.Basket:

@@ -93,6 +93,13 @@ def test_a_fee_needs_a_deposit_that_covers_it_and_cancels_all_items(shop):
 # Order again
 
 
+def test_the_fee_of_a_cancelled_order_is_not_ordered_again(shop):
+    ended = shop.on(with_deposit(shop, new_item("60.00")), "cancellations", fee="11.50")
+
+    assert "REPEAT" not in ended["actions"]
+    assert shop.on(ended, "repeat", status=422)["detail"] == "The order has sold no products."
+
+
 def test_ordering_again_keeps_notes_open_prices_and_the_address_but_no_serial_number(shop):
     pen = new_item("10.00") | {"note": "For Zoé"}
     phone = new_item("20.00", asks_for_note=True) | {"note": "WTU-1"}

@@ -12,6 +12,9 @@ import { nameOf } from "../catalogue.js";
 
 const HUES = [14, 36, 52, 95, 145, 172, 200, 222, 255, 285, 320, 345];
 
+/** The server sells this product by itself. It has a tile only as a favourite, or in a category. */
+const FEE_SKU = "CANCELLATION-FEE";
+
 /** Return a tile for each family and each other product, in the order of the products. @param {Product[]} products */
 export function foldFamilies(products) {
   /** @type {Map<string, Tile>} */
@@ -111,7 +114,7 @@ export class Shelf {
   /** Return the tiles of a category, or without one all tiles. @param {string} [category] */
   tilesOf(category) {
     if (!category) {
-      return [...this.#tiles.values()];
+      return [...this.#tiles.values()].filter(({ products }) => products[0]?.sku !== FEE_SKU);
     }
     return [...(this.#categories.get(category) ?? [])].map((key) => {
       const tile = /** @type {Tile} */ (this.#tiles.get(key));
