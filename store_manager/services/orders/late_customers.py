@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from datetime import datetime
     from uuid import UUID
 
+    from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
     from store_manager.models.users import User
     from store_manager.services.shop.values import Shop
@@ -141,20 +142,23 @@ def require_changeable(order: Order) -> None:
         message = f"The order has a refund, so its customer can't change. {_SELL_AGAIN}"
     elif len(order.customer_changes) >= MAX_CHANGES:
         message = f"The customer of this order was changed too often. {_SELL_AGAIN}"
-    elif _has_used_balances(order):
+    elif any(entry.link for entry in _list_entries_of_balances(order)):
+        message = f"The order was paid by a swap or an exchange of its customer's goods. {_SELL_AGAIN}"
+    elif _list_entries_of_balances(order):
         message = f"The order has used the points, the store credit or the account of its customer. {_SELL_AGAIN}"
     else:
         return
     raise OrderStateConflict(message, order_status=head.status)
 
 
-def _has_used_balances(order: Order) -> bool:
+def _list_entries_of_balances(order: Order) -> list[Entry]:
+    """Return the entries that have used a balance of the order's customer. Old goods pay through such a balance."""
     owner_id = order.head.user_id
-    used = {entry.card_id for entry in order.entries if entry.card_id}
-    if owner_id is None or not used:
-        return False
+    with_card = [entry for entry in order.entries if entry.card_id]
+    if owner_id is None or not with_card:
+        return []
     balances = {gift_cards.credit_id(owner_id), PointsBalance.id_for(owner_id), CustomerAccount.id_for(owner_id)}
-    return not used.isdisjoint(balances)
+    return [entry for entry in with_card if entry.card_id in balances]
 
 
 def _require_possible(order: Order, replaces: UUID | None) -> None:

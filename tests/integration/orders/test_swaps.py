@@ -203,3 +203,15 @@ def test_nothing_is_cancelled_towards_an_order_that_the_refund_cannot_pay(api):
     unpaid = api.on(api.place(item), "cancellations", swap_to=api.place(item)["order_id"], status=409)
     assert "PUT /orders/{order_id}/items" in unpaid["detail"]
     assert pick(api.on(old, verb="GET"), "status paid_back") == ("PAID", "0.00")
+
+
+@pytest.mark.usefixtures("till")
+def test_the_new_order_keeps_its_customer_and_names_the_swap_as_the_reason(api):
+    user_id = new_customer(api)
+    red = new_item("10.00")
+    old = paid_order(api, red, user_id=user_id)
+    new = api.on(old, "swaps", cancelled=[red], items=[new_item("10.00")])["new_order"]
+
+    refusal = api.on(new, "customer", "PUT", user_id=new_customer(api), replaces=user_id, status=409)
+
+    assert refusal["detail"].startswith("The order was paid by a swap or an exchange of its customer's goods.")
