@@ -88,7 +88,8 @@ function Unsettled({ till, sale }) {
 
 /** @param {Props & {payment: import("./offline/part-payments.js").PartPayment}} props */
 function Unfinished({ till, payment }) {
-  const { id, at, order, tenders, sent, isInDoubt } = payment;
+  const { id, at, order, tenders, sent, isInDoubt, isExchange } = payment;
+  const ofOrder = isExchange ? "unfinished_exchange" : "unfinished_order";
   const about = { time: dateTime(at), number: order?.number, payments: listTenders(tenders, till.places) };
   const sending = useLoad(async () => {
     if (sent && (await sendAgain(till.partPayments, id, sent))) {
@@ -110,7 +111,7 @@ function Unfinished({ till, payment }) {
   return h(
     Notice,
     { kind: "warn" },
-    h("p", null, t(isInDoubt ? "doubtful_exchange" : order ? "unfinished_order" : "unfinished_sale", about)),
+    h("p", null, t(isInDoubt ? "doubtful_exchange" : order ? ofOrder : "unfinished_sale", about)),
     h(
       "div",
       { class: "buttons" },

@@ -271,20 +271,18 @@ export function Exchange({ till, order, onEnd }) {
     };
     return h(
       OrderPayment,
-      { ...step, order },
+      { ...step, order, isExchange: true },
       h("div", { class: "card stack" }, h("p", null, t("in_exchange", { items: nameGoods(cart).join(", ") })), values),
     );
   }
-  const summary =
-    due > 0n && !preview.hasFailed
-      ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) })))
-      : preview.notice;
+  const nextStep = chosen.length > 0 ? t("to_pay", { amount: moneyOf(due) }) : t("choose_returned");
+  const summary = due > 0n && !preview.hasFailed ? h(Notice, null, h("strong", null, nextStep)) : preview.notice;
   return withTiles(till, cart, [
     h(
       Form,
       {
         form,
-        submit: t(due > 0n ? "to_payment" : "exchange_now"),
+        submit: t(due > 0n && chosen.length > 0 ? "to_payment" : "exchange_now"),
         onSubmit,
         onCancel: () => onEnd(null),
         summary,
