@@ -331,6 +331,9 @@ def test_a_product_finds_its_order_or_comes_back_without_one_and_a_lost_response
     page.click("Save it a second time")
     page.see("Give back $11.50 in cash.")
     assert seller.on_hand(other) == 11
+    [newest] = site.get("/orders?limit=1")["orders"]
+    open_order(page, newest)
+    page.see(f"Return {newest['number']}")
 
 
 def test_cash_that_was_pressed_for_card_is_corrected(page, site, seller):

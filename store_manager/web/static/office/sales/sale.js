@@ -6,7 +6,7 @@ import { OrderAddress } from "../../shared/orders/address.js";
 import { phoneLink, ReadyMail, useCustomer } from "../../shared/orders/contact.js";
 import { CORRECTIONS, listCorrections } from "../../shared/orders/corrections.js";
 import { collected, OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, decimalOf, hasSold, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { isReady } from "../../shared/orders/readiness.js";
 import { givenBack, worthOf } from "../../shared/orders/swap-links.js";
 import { call, Refused } from "../../ui/api.js";
@@ -108,13 +108,13 @@ function figuresOf(order) {
   /** @param {string} label @param {string} amount */
   const figure = (label, amount) => ({ label, value: money(amount, currency) });
   return [
-    lines.length > 0 && figure(orders("total"), worthOf(order)),
-    lines.length > 0 && (charged === 0n || Number(taken) > 0) && figure(records("paid"), taken),
+    hasSold(order) && figure(orders("total"), worthOf(order)),
+    hasSold(order) && (charged === 0n || Number(taken) > 0) && figure(records("paid"), taken),
     charged > 0n && figure(orders("method_STORE_ACCOUNT"), decimalOf(charged)),
     status === "CONFIRMED" && figure(orders("due"), due),
     Number(order.carried_over) > 0 && figure(orders("carried_over"), order.carried_over),
     givenBack(order) > 0n && figure(orders("paid_back"), decimalOf(givenBack(order))),
-    lines.length > 0 && { label: orders("items"), value: number(itemCount) },
+    hasSold(order) && { label: orders("items"), value: number(itemCount) },
   ];
 }
 

@@ -55,18 +55,21 @@ export const methodOptions = (...methods) => methods.map((method) => [method, me
 /** Tell whether this is a completed sale. Until its goods are paid and handed over, it is an order. @param {{ status: string }} order */
 export const isSale = ({ status }) => status === "FULFILLED";
 
-/** Return "Sale 42", "Order 42" or, for a return without a receipt, "Return 42". @param {{ number: string, status: string, lines: unknown[] }} order */
+/** Tell whether an order has sold anything. The lines of a return without a receipt have no quantity. @param {{ lines: { quantity: number }[] }} order */
+export const hasSold = ({ lines }) => lines.some((line) => line.quantity > 0);
+
+/** Return "Sale 42", "Order 42" or, for a return without a receipt, "Return 42". @param {{ number: string, status: string, lines: { quantity: number }[] }} order */
 export function orderTitle(order) {
   if (!isSale(order)) {
     return t("order_number", { number: order.number });
   }
-  return t(order.lines.length > 0 ? "sale_number" : "return_number", { number: order.number });
+  return t(hasSold(order) ? "sale_number" : "return_number", { number: order.number });
 }
 
-/** @param {{ status: string, lines: unknown[], refunded: string }} order */
+/** @param {{ status: string, lines: { quantity: number }[], refunded: string }} order */
 export function statusMark({ status, lines, refunded }) {
   const hasReturn = status === "FULFILLED" && Number(refunded) > 0;
-  const name = hasReturn ? (lines.length ? "with_refund" : "refund_only") : `status_${status}`;
+  const name = hasReturn ? (hasSold({ lines }) ? "with_refund" : "refund_only") : `status_${status}`;
   return h("span", { class: `mark ${MARKS[status] ?? ""}` }, t(name));
 }
 

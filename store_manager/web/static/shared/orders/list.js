@@ -7,7 +7,7 @@ import { usePages } from "../../ui/loading.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { CustomerName, isSale, nameLines, shorten, statusMark } from "./labels.js";
+import { CustomerName, hasSold, isSale, nameLines, shorten, statusMark } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { goodsMark, isOpen, lateMark } from "./readiness.js";
 import { worthOf } from "./swap-links.js";
@@ -105,7 +105,7 @@ const markOf = (order) =>
     : statusMark(order);
 
 /** A return without an order has only a refund. @param {Order} order */
-const totalOf = (order) => money(order.lines.length ? worthOf(order) : `-${order.refunded}`, order.currency);
+const totalOf = (order) => money(hasSold(order) ? worthOf(order) : `-${order.refunded}`, order.currency);
 
 /** @param {Order} order */
 export const marksOf = (order) =>

@@ -7,6 +7,7 @@ import { Empty } from "../../ui/notice.js";
 import { h, useLayoutEffect, useMemo, useState } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { hasSold } from "./labels.js";
 import { orderList } from "./list.js";
 import { daysOf, periodNamed, readPeriod } from "./period.js";
 import { PeriodChip } from "./period-chip.js";
@@ -58,7 +59,7 @@ const readAmount = (text) => (text.replace(/[.,]\d+/, "").replace(/\D/g, "").len
 
 /** Tell whether an order's total is this amount, also as cash rounds it. @param {Order} order @param {number} amount */
 function hasAmount({ lines, total, refunded }, amount) {
-  const [exact, coin] = [Number(lines.length ? total : refunded), Number(shop()?.cash_step)];
+  const [exact, coin] = [Number(hasSold({ lines }) ? total : refunded), Number(shop()?.cash_step)];
   return exact === amount || (coin > 0 && Math.abs(Math.round(exact / coin) * coin - amount) < 1e-6);
 }
 
