@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 from store_manager.dao import conditional
+from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
@@ -72,6 +73,7 @@ class MemoryStore:
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))
         planted.setattr(ordered_products, "has_switch", lambda *_, **__: False)
         planted.setattr(address_rows, "list_all", lambda _: [])
+        planted.setattr(invoice_rows, "list_pins", lambda *_, **__: [])
         planted.setattr(product_rows, "find_many", self.find_products)
         planted.setattr(reservations, "_run_operations", self.change_stocks)
         planted.setattr(balances, "find_last_movement", self.find_last_movement)
