@@ -17,6 +17,7 @@ const order = (order_id, status, due) => ({
   ...{ order_id, number: `AAAA-000${order_id}`, status, due, location: "main", customer_name: "Ada" },
   ...{ customer_phone: "555-0142", note: "12 Main Street" },
   lines: [{ name: "Tea", quantity: 2, note: "Ring 555-0143" }],
+  returns: [{ kind: "GIVEN_UP", refund: "3.50", note: "Ring 555-0144" }],
 });
 
 function shop(stockPages = 1) {

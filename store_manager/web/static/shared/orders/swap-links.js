@@ -12,8 +12,11 @@ import { decimalOf, statusMark, unitsOf } from "./labels.js";
 
 const t = texts("orders");
 
-/** Return an order's total without the units that were cancelled or swapped. @param {Order} order */
-export const worthOf = ({ total, returns }) =>
+/**
+ * Return an order's total without the units that were cancelled or swapped. A till of 1.5.0 has stored no `returns`.
+ * @param {{ total: string, returns?: { kind: string, refund: string }[] }} order
+ */
+export const worthOf = ({ total, returns = [] }) =>
   decimalOf(unitsOf(total) - sum(returns.filter(({ kind }) => kind === "GIVEN_UP").map((one) => unitsOf(one.refund))));
 
 /** Return the refunds without those that have paid for other orders. A server of 1.5.0 names none. @param {Order} order */

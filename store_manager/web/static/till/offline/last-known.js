@@ -39,9 +39,10 @@ function summaryOf(order) {
     const { product_id, pack_of, pack_units, name, unit, quantity, handed_over, given_up, tracked, card_id } = line;
     return { product_id, pack_of, pack_units, name, unit, quantity, handed_over, given_up, tracked, card_id };
   });
+  const returns = order.returns.map(({ kind, refund }) => ({ kind, refund }));
   return {
     ...{ order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name },
-    ...{ currency, total, paid, due, refunded, has_address, user_id, lines },
+    ...{ currency, total, paid, due, refunded, has_address, user_id, lines, returns },
   };
 }
 

@@ -3,6 +3,7 @@
 import { figures, nameUnits, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { byPickup, orderList, pickupOf } from "../../shared/orders/list.js";
 import { goodsMark, lateMark } from "../../shared/orders/readiness.js";
+import { worthOf } from "../../shared/orders/swap-links.js";
 import { money, quantity } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -92,7 +93,7 @@ export function KnownOrderPage({ till, id, back }) {
       "div",
       { class: "order-standing" },
       order.customer_name && h("p", { class: "customer-line" }, icon("person"), order.customer_name),
-      isPaid ? keyFigure(t("became_PAID"), format(order.total)) : keyFigure(t("due"), format(order.due)),
+      isPaid ? keyFigure(t("became_PAID"), format(worthOf(order))) : keyFigure(t("due"), format(order.due)),
       !isPaid && Number(order.paid) > 0 && h("p", { class: "soft small" }, deposit),
     ),
     h("p", { class: "soft small" }, own("order_needs_server")),
@@ -114,7 +115,7 @@ export function KnownOrderPage({ till, id, back }) {
         { class: "card stack" },
         h("h3", null, t("items")),
         pickup && h("p", { class: "soft" }, pickup),
-        figures([...goods, [t("total"), format(order.total), true]]),
+        figures([...goods, [t("total"), format(worthOf(order)), true]]),
       ),
     ),
   ];
