@@ -21,7 +21,7 @@ WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
     "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version"},
-    "type:entry_link": {"entry", "purpose", "order_id"},
+    "type:entry_link": {"entry", "purpose", "order_id", "is_late"},
     "gift_cards": {"counterpart_id", "paid_order_ids"},
     "missing_credit_notes": {"scope", "order_id", "entry", "listed_at"},
     "type:invoice_line": {"destination"},

@@ -190,7 +190,7 @@ def test_the_number_on_a_refunds_receipt_finds_and_spends_its_credit(counter):
     order = sell(counter, CASH, quantity=3)
     for _ in range(2):
         order = on(counter, order, "exchanges", {"returned": counter.items(3), "items": counter.items(3)})["sale"]
-    on(counter, order, "returns", {"items": counter.items(3)})
+    on(counter, order, "returns", {"items": counter.items(3), "method": "STORE_CREDIT"})
 
     assert look_up(counter, order_id=order["order_id"])["balance"] == "30.00"
     sell(counter, {"store_credit": order["order_id"]})

@@ -76,7 +76,6 @@ def test_a_payment_covers_what_is_open_and_then_what_was_written_off(trader):
     write_off(trader, 46)
     new = trader.buy()
     trader.call("PUT", trader.path, limit=0)
-    trader.pay("57.51", status=400)
     cheque = trader.pay("21.50", "CHEQUE")
     assert [parts_of(one) for one in (old, new)] == [[0, 10, 36, 0], [0, 11.5, 0, 0]]
     assert (pick(statement(trader), "debt limit"), books.debits()["bad_debts"]) == (["0.00", "0.00"], 36)

@@ -61,9 +61,10 @@ def test_each_location_has_its_own_units(api, monkeypatch):
     api.adjust(item, 2)
     for location in ("main", "north"):
         api.call("POST", f"{url}/revaluations?location={location}", unit_cost=0)
+    counts_at_north = [f"quantity at north: {step}" for step in ("20 -> 19", "0 -> 20", "0 -> 0")]
     for location, details in (
-        ("main", ["value", "quantity: 0 -> 2"]),
-        ("north", ["value at north", *(f"quantity at north: {step}" for step in ("20 -> 19", "0 -> 20", "0 -> 0"))]),
+        ("main", ["cost: 0.0000", "quantity: 0 -> 2"]),
+        ("north", ["cost at north: 0.0000", *counts_at_north]),
     ):
         limit_caller(monkeypatch, location)
         assert [one["details"] for one in api.get(f"/changes?id={key}&kind=STOCK")["changes"]] == details

@@ -416,7 +416,7 @@ def test_a_lost_credit_note_waits_for_a_person_and_then_gets_a_number_of_the_new
 
 def test_a_limit_that_had_to_be_raised_is_reported_with_the_sale_and_its_return(story):
     raised = [one for one in with_outcome(story, "BOOKED") if "LIMIT_RAISED" in one["remarks"]]
-    assert [(one["till"], one["receipt_number"]) for one in raised] == [("side", 15), ("side", 16)]
+    assert [(one["till"], one["receipt_number"]) for one in raised] == [("side", 18), ("side", 19)]
 
 
 def test_a_restore_keeps_the_id_of_the_store_also_if_the_backup_has_none(story):
