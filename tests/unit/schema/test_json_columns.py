@@ -14,6 +14,7 @@ from store_manager.models.order_money import JsonValue
 from store_manager.services.batches.lines import Problem
 from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import pending
+from store_manager.services.orders.shown_orders import ShownEntry
 from store_manager.services.shop import storage
 from store_manager.services.shop.storage import FOR_INVOICES, FOR_PAPERS
 from store_manager.services.stock.reservations import ShortProduct
@@ -84,6 +85,7 @@ def test_no_json_object_gains_or_loses_a_field():
     }
     found["Shop"].remove("sole_set_up_until")  # both are in the column `set_up_until`
     found["Entry"].remove("link")  # it is in the column `entry_links`
+    del found[ShownEntry.__name__]  # it is only in responses
     found["Location"].remove("set_up_until")
     assert found == {name.rstrip(":"): set(names) for name, *names in map(str.split, FIELDS.split(";"))}, ADVICE
 
