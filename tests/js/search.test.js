@@ -28,7 +28,7 @@ const sale = {
   order_id: "sale",
   number: "7KQ4-M2XD",
   status: "FULFILLED",
-  lines: [{}],
+  lines: [{ quantity: 1 }],
   total: "4.35",
   currency: "CAD",
   created_at: "2026-11-03T12:00:00Z",
