@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import (
     OrderStateConflict,
@@ -49,8 +48,8 @@ from store_manager.services.orders import (
     money_taken,
     payment_entries,
     promotion_lines,
-    quoted_baskets,
     refusals,
+    repricing,
     settling,
 )
 from store_manager.services.requests import outcomes
@@ -287,10 +286,7 @@ def plan(
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=order.head.status)
     terms = replace(terms, discounts=_choose_discounts(order, discounts, items, lines))
-    had_promotions = order.terms.promotions_version is not None
-    if asked or had_promotions:
-        lines, terms = _renew_promotions(order, asked, lines, terms)
-    planned = baskets.price(lines, terms, order.head.currency)
+    planned = repricing.price(order, lines, terms, asked)
     if discounts is not None:
         baskets.check_discounts(planned)
     return planned
@@ -350,17 +346,6 @@ def _choose_discounts(
     if discounts is None:
         return tuple(kept for kept in order.terms.discounts if kept.line is None or lines[kept.line].quantity)
     return tuple(_on_line(discount, number, items, lines) for number, discount in enumerate(discounts))
-
-
-def _renew_promotions(
-    order: Order, asked: promotion_lines.Asked | None, lines: list[OrderRow], terms: Terms
-) -> tuple[list[OrderRow], Terms]:
-    """Return the lines and terms with the savings that the order's quote and the promotions of its time give now."""
-    sold = product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
-    if asked:
-        asked = quoted_baskets.keep_savings_in_change(order, asked, lines, terms, sold)
-    settings = promotion_lines.settings_of(order)
-    return promotion_lines.apply(asked, settings, order.head, lines, terms, found=sold, price=baskets.price)
 
 
 def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[int, Item]]:
