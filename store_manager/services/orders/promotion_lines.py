@@ -164,7 +164,7 @@ def _compute(
 
 def _by_line(saved: list[savings.Saving]) -> _ByLine:
     by_line = _ByLine()
-    for offer, amounts in saved:
+    for offer, amounts, _ in saved:
         for line, amount in amounts.items():
             by_line.setdefault(line, {})[str(offer.promotion.promotion_id)] = amount
     return by_line

@@ -122,6 +122,8 @@ class Saving(NamedTuple):
 
     offer: Offer
     lines: dict[int, Decimal]
+    units: dict[int, int]
+    """How many units of each line the offer has taken. A weighed line is one unit. A `spend` takes none."""
 
 
 @dataclass(eq=False)
@@ -230,7 +232,8 @@ def _apply_in_turn(offers: Sequence[Offer], rows: list[_Row], currency: str) -> 
             for row, part in parts.items():
                 row.left -= part
                 row.reduced.append((unused[row] - row.unused, part))
-            savings.append(Saving(offer, {row.number: part for row, part in parts.items() if part}))
+            taken = {row.number: unused[row] - row.unused for row in involved if unused[row] > row.unused}
+            savings.append(Saving(offer, {row.number: part for row, part in parts.items() if part}, taken))
     return savings
 
 
@@ -340,7 +343,7 @@ def _save_by_tiers(offers: Sequence[Offer], rows: list[_Row], currency: str) -> 
 
     A step counts the pieces of all matching lines, also those that another promotion has used.
     """
-    savings = [Saving(offer, {}) for offer in offers]
+    savings = [Saving(offer, {}, {}) for offer in offers]
     best: dict[_Row, tuple[Decimal, Saving]] = {}
     for saving in savings:
         covered = _matching(rows, saving.offer.parts[0])
@@ -353,6 +356,7 @@ def _save_by_tiers(offers: Sequence[Offer], rows: list[_Row], currency: str) -> 
     for row in (one for one in rows if one in best):
         extra, saving = best[row]
         saving.lines[row.number] = extra
+        saving.units[row.number] = row.units
         row.left -= extra
     return [saving for saving in savings if saving.lines]
 

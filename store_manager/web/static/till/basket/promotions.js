@@ -43,8 +43,8 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {string[]} customerGroups Without any, it is for everybody.
  * @property {Step[]} steps
  *
- * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[], offer?: Offer}} Saving
- *   A saving that a quote has fixed has no `offer`.
+ * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[], units?: bigint[], offer?: Offer}} Saving
+ *   `units` has how many units of each line the offer has taken. A saving that a quote has fixed has no `offer`.
  * @typedef {{at: number | Date, location: string}} Occasion
  * @typedef {{index: number, keys: string[], isPiece: boolean, packKey: string | null, price: bigint, units: bigint, unused: bigint, left: bigint, reduced: {units: bigint, saved: bigint}[]}} Row
  *   `unused` counts the units that no promotion has taken, and `left` is the amount after the savings so far.
@@ -460,29 +460,32 @@ function apply(lines, untouched, offers) {
   /** @type {Saving[]} */
   const savings = [];
 
-  /** @param {Offer} offer @param {bigint[]} parts One for each row. */
-  function deduct(offer, parts) {
+  /** @param {Offer} offer @param {bigint[]} parts One for each row. @param {bigint[]} taken The same. */
+  function deduct(offer, parts, taken) {
     const byLine = lines.map(() => 0n);
+    const units = lines.map(() => 0n);
     for (const [place, row] of rows.entries()) {
       byLine[row.index] = parts[place] ?? 0n;
+      units[row.index] = taken[place] ?? 0n;
       row.left -= parts[place] ?? 0n;
     }
     const { promotion_id, name, code } = offer.promotion;
-    savings.push({ promotionId: promotion_id, name, code, amount: sum(parts), lines: byLine, offer });
+    savings.push({ promotionId: promotion_id, name, code, amount: sum(parts), lines: byLine, units, offer });
   }
 
-  /** @param {Offer} offer @param {Found} found */
-  function deductShares(offer, { amount, weights }) {
+  /** @param {Offer} offer @param {Found} found @param {bigint[]} taken */
+  function deductShares(offer, { amount, weights }, taken) {
     if (amount) {
       const ofRows = rows.map((row) => weights.get(row) ?? 0n);
-      deduct(offer, share(amount, ofRows));
+      deduct(offer, share(amount, ofRows), taken);
     }
   }
 
   for (const offer of offersOfKind("each", "group").sort((one, other) => other.kitPieces - one.kitPieces)) {
     const before = rows.map(({ unused, left }) => ({ unused, left }));
     const found = (offer.promotion.kind === "each" ? saveOnEach : saveOnGroups)(offer, rows);
-    deductShares(offer, found);
+    const taken = rows.map((row, place) => before[place].unused - row.unused);
+    deductShares(offer, found, taken);
     for (const [place, row] of rows.entries()) {
       if (found.amount && found.weights.has(row)) {
         const { unused, left } = before[place];
@@ -495,11 +498,12 @@ function apply(lines, untouched, offers) {
   for (const offer of tiers) {
     const parts = rows.map((row) => best.get(row)).map((won) => (won?.offer === offer ? won.extra : 0n));
     if (parts.some(Boolean)) {
-      deduct(offer, parts);
+      const taken = rows.map((row, place) => (parts[place] ? row.units : 0n));
+      deduct(offer, parts, taken);
     }
   }
   for (const offer of offersOfKind("spend")) {
-    deductShares(offer, saveOnSpend(offer, rows));
+    deductShares(offer, saveOnSpend(offer, rows), []);
   }
   return savings;
 }
