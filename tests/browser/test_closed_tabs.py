@@ -1,5 +1,6 @@
 """The tab is closed while a step has no response. The step is whole or absent, and the till says which."""
 
+from functools import partial
 from unittest.mock import Mock
 
 import pytest
@@ -24,6 +25,12 @@ def open_order(page, order):
     page.see(order["number"])
 
 
+def wait_for_failure(page):
+    """Only a visible one counts: each page has a hidden notice for browsers that are too old."""
+    find = partial(page.driver.find_elements, "css selector", ".notice.bad, .failure")
+    page.wait(lambda: any(one.is_displayed() for one in find()), "a failure")
+
+
 def send_and_close(page, site, button, path, *, arrives):
     """Press a button whose request or response is lost. Then leave the page, and open the till anew."""
     if arrives:
@@ -31,7 +38,7 @@ def send_and_close(page, site, button, path, *, arrives):
     else:
         page.driver.execute_script(LOSE_REQUEST, path)  # the reads before it still arrive
     page.click(button)
-    page.wait(lambda: page.driver.find_elements("css selector", ".notice.bad, .failure"), "the missing response")
+    wait_for_failure(page)
     page.driver.get("about:blank")
     site.line.mend()
     page.open("/counter")
@@ -348,5 +355,5 @@ def test_no_refund_is_sent_whose_figures_no_server_has_shown(page, site, seller)
     page.click("Return items")
     page.click("All")
     page.click("Save the return")
-    page.wait(lambda: page.driver.find_elements("css selector", ".notice.bad, .failure"), "the refusal")
+    wait_for_failure(page)
     assert seller.read(sale)["paid_back"] == "0.00"
