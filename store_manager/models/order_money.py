@@ -6,7 +6,7 @@ frozen: new data get typed columns.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from datetime import date, datetime
 from decimal import Decimal
 from functools import cached_property, lru_cache
@@ -276,6 +276,11 @@ class LinePricing(JsonValue):
     def measure(self) -> Self | None:
         """This pricing if the line is sold by weight, volume or length, else None."""
         return self if self.unit else None
+
+    def name_savings(self, promotions: Iterable[AppliedPromotion]) -> tuple[AppliedPromotion, ...]:
+        """Return those of the order's promotions that have reduced this line, each with its amount on this line."""
+        amounts = ((one, self.savings.get(str(one.promotion_id))) for one in promotions)
+        return tuple(replace(one, amount=amount) for one, amount in amounts if amount)
 
 
 @lru_cache(maxsize=256)  # most orders of a shop have the same terms

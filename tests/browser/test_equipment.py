@@ -265,6 +265,26 @@ def test_a_gift_card_counts_as_printed_only_after_the_write_and_the_display_hide
         page.driver.switch_to.window(counter)
 
 
+@pytest.mark.usefixtures("till")
+def test_the_display_names_each_saving_at_its_line(page, site):
+    tea, mug = site.product(price="10.00"), site.product(price="8.00")
+    site.post("/promotions", {"name": "Tea week", "kind": "each", "percent": 30, "products": [tea["product_id"]]})
+    site.post("/promotions", {"name": "Big basket", "kind": "spend", "minimum": "15.00", "amount": "1.00"})
+    open_counter(page)
+    counter = page.driver.current_window_handle
+    for product in (tea, mug):
+        scan(page, product["barcode"])
+    page.see("Big basket -$1.00")
+    page.driver.switch_to.new_window()
+    try:
+        page.driver.get(f"{site.address}/counter/display")
+        page.see(f"$10.00 Tea week -$3.00 {mug['name']}", "$8.00 Big basket -$1.00", "$4.00")
+        page.check("display-savings")
+    finally:
+        page.driver.close()
+        page.driver.switch_to.window(counter)
+
+
 def test_the_camera_scans_without_the_browsers_detector(page, site):
     tea, picture = site.product(), BytesIO()
     photograph(tea["barcode"]).save(picture, "PNG")

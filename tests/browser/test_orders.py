@@ -147,7 +147,8 @@ def test_an_order_names_its_promotion_and_the_second_tap_on_cancel_does_not_conf
     tea = site.product(price="10.00")
     site.post("/promotions", {"name": "Tea week", "kind": "each", "percent": 10, "products": [tea["product_id"]]})
     open_order(page, seller.place(tea, 1, {"method": "CASH"}, apply_promotions=True), width=390)
-    page.see("Tea week -$1.00 GST 5% $0.45")
+    page.see("each Tea week -$1.00 $10.00", "Tea week -$1.00 GST 5% $0.45")
+    page.screenshot("order-promotion")
 
     page.click("Cancel the order")
     button = page.wait(lambda: page.find("button", "Yes, cancel"), "the question")

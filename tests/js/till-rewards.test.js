@@ -48,7 +48,7 @@ test("both requests ask for promotions, and only the offline one names the savin
   assert.deepEqual([online.apply_promotions, online.expected_total, online.savings], [true, "19.80", undefined]);
   assert.deepEqual(offline.savings, [{ promotion_id: "p", name: "Tea week", line: 0, amount: "2.00" }]);
   assert.equal(offline.discounts, undefined);
-  assert.deepEqual(slipOf(BASKET, priced, [], 2).promotions, [{ name: "Tea week", amount: "2.00" }]);
+  assert.deepEqual(slipOf(BASKET, priced, [], 2).lines[0].savings, [{ name: "Tea week", amount: "2.00" }]);
 });
 
 test("a shop without promotions sends no field about them", () => {

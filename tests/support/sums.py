@@ -121,6 +121,7 @@ PRICES = (
     Sum("total = lines.payable"),
     Sum("discount = lines.discount"),
     Sum("discount = promotions.amount + discounts.applied"),
+    Sum("promotions.amount = lines.savings.amount", per="promotion_id"),
     Sum("taxes.amount = lines.taxes.amount", per="code"),
     Sum("lines.payable = lines.total - lines.discount + lines.taxes.amount", per="line", when=adds_taxes),
     Sum("lines.payable = lines.total - lines.discount", per="line", when=includes_all_taxes),

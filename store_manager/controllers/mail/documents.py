@@ -68,9 +68,11 @@ def compose_invoice(number: str, to: str | None = None, lang: str | None = None)
 
 def compose_quote(basket: Basket, to: str | None, lang: str | None) -> dict[str, Any]:
     """Return the columns of a quote's mail. Raises what pricing the basket raises."""
-    quote = invoices.quote(basket)
+    quote, offer_names = invoices.quote(basket)
     language, recipient = lang or quote.language, _address_customer(basket.user_id, to)
-    mail = _describe(invoice_documents.render_page(quote, language), language, quote.seller.name)
+    mail = _describe(
+        invoice_documents.render_page(quote, language, offer_names=offer_names), language, quote.seller.name
+    )
     return mail | recipient | {"kind": quote.kind, "document_id": uuid4()}
 
 

@@ -279,7 +279,8 @@ def respond_with_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Respo
     """Return a receipt as a page. `query` has at least the `PRINT_OPTIONS`."""
     language = query["lang"] or receipt.shop.language
     headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
-    return Response(_render(receipts.add_order(receipt), language, query), headers=headers, mimetype="text/html")
+    printed = receipts.add_savings(receipts.add_order(receipt))
+    return Response(_render(printed, language, query), headers=headers, mimetype="text/html")
 
 
 def name_method(method: str | None, settings: Shop, language: str) -> str | None:

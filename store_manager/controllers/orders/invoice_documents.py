@@ -25,6 +25,7 @@ from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE, S
 from store_manager.services.orders import invoices, shown_invoices
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
     from decimal import Decimal
 
     from store_manager.models.invoices import Invoice, InvoicedSale, InvoiceLine
@@ -71,10 +72,17 @@ def render_present_page(invoice: Invoice, language: str, paper: str | None = Non
     return render_page(invoice, language, paper, remainder=remainder)
 
 
-def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None, **more: Any) -> str:
+def render_page(
+    invoice: Invoice,
+    language: str | None = None,
+    paper: str | None = None,
+    offer_names: Sequence[Sequence[str]] = (),
+    **more: Any,
+) -> str:
     """Return the page in the layout of the invoice's edition. By default it has the invoice's language.
 
-    A saved quote adds its state as `saved`, and its `barcode`. An invoice may add its `remainder`.
+    A quote has `offer_names` for each line. A saved quote adds its state as `saved`, and its `barcode`.
+    An invoice may add its `remainder`.
     """
     language = language or invoice.language
     notes = _list_notes(invoice, language)
@@ -89,7 +97,8 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
     if _has_former_page(invoice):
         return _render_former_page(invoice, language, paper, contents)
     formats = Formats(language, invoice.currency, invoice.seller.country)
-    page = papers.render("invoice", formats, TEXTS[language], paper, rows=_list_rows(invoice), **contents, **more)
+    rows = _name_offers(invoice.lines, offer_names) if offer_names else _list_rows(invoice)
+    page = papers.render("invoice", formats, TEXTS[language], paper, rows=rows, **contents, **more)
     return _DIRECTION_CONTROLS.sub("", page) if invoice.has_edition_4 else page
 
 
@@ -102,6 +111,10 @@ def _is_of_small_french_firm(invoice: Invoice) -> bool:
     return (
         invoice.has_edition_4 and invoice.seller.country == "FR" and not invoice.seller.tax_number and not invoice.taxes
     )
+
+
+def _name_offers(lines: Sequence[InvoiceLine], offer_names: Sequence[Sequence[str]]) -> list[dict[str, Any]]:
+    return [dict(line.items(), offers=names) for line, names in zip(lines, offer_names, strict=True)]
 
 
 def _list_rows(invoice: Invoice) -> list[InvoiceLine | InvoicedSale]:

@@ -146,11 +146,19 @@ DISCOUNT = Representation(
         "by": StaffField(description="Who gave it; null if unknown"),
     },
 )
+LINE_SAVING = Representation(
+    "OrderLineSaving",
+    {
+        "promotion_id": IdField(attribute=itemgetter(0), description="One of the order's `promotions`", required=True),
+        "amount": MoneyField(attribute=itemgetter(1), description="What it took off this line", required=True),
+    },
+)
 LINE_PRICES = {
     "line": WholeField(attribute="row.line", description="The number of the line, from 0", required=True, example=0),
     "discount": MoneyField(
         attribute="pricing.discount", description="Its share of the promotions and discounts", required=True
     ),
+    "savings": _list_of(LINE_SAVING, "Its share of each promotion", lambda line: line.pricing.savings.items()),
     "taxes": _list_of(TAX_AMOUNT, "Its share of each tax", lambda line: line.pricing.taxes.items()),
     "payable": MoneyField(description="What it costs, after discounts and with taxes", required=True),
 }

@@ -156,7 +156,9 @@ def read_state(quote: SavedQuote) -> QuoteState:
 def render_page(state: QuoteState, invoice: Invoice, language: str, paper: str | None = None) -> str:
     """Return the paper of a quote. One that is not open says so."""
     barcode = f"data:image/svg+xml,{escape_url(draw_for_label(state.quote.number))}"
-    return invoice_documents.render_page(invoice, language, paper, saved=state, barcode=barcode)
+    savings = state.quote.savings
+    offer_names = [[one.name for one in savings if one.line == line] for line in range(len(invoice.lines))]
+    return invoice_documents.render_page(invoice, language, paper, offer_names, saved=state, barcode=barcode)
 
 
 @ns.route("")

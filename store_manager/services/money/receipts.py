@@ -24,6 +24,7 @@ from store_manager.models.order_money import (
     sum_taxes,
 )
 from store_manager.models.orders import OPEN_STATUSES, OrderStatus, number_of
+from store_manager.models.shop import SPEND
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes import group_savings
 from store_manager.services.money import (
@@ -64,6 +65,8 @@ class ReceiptLine(NamedTuple):
     amount: Decimal
     taxes: list[str]
     measure: LinePricing | None
+    savings: tuple[AppliedPromotion, ...] = ()
+    """What each promotion took off this line. Only a paper has them, and not for promotions on the whole basket."""
 
 
 class ReceiptTax(NamedTuple):
@@ -146,6 +149,12 @@ class Receipt:
     def promotions(self) -> list[AppliedPromotion]:
         """The promotions that took something off a sale, and its kits. Only a kit has neither a saving nor a code."""
         return [one for one in self.terms.promotions if (one.amount or not one.code) and self.shows_basket]
+
+    @property
+    def basket_promotions(self) -> list[AppliedPromotion]:
+        """The `promotions` that stand at no line."""
+        at_lines = {saving.promotion_id for line in self.lines for saving in line.savings}
+        return [one for one in self.promotions if one.promotion_id not in at_lines]
 
     @property
     def net(self) -> Decimal:
@@ -272,6 +281,24 @@ def add_order(receipt: Receipt) -> Receipt:
     )
     lines = [_build_line(order, SALE, item) for item in items]
     return replace(receipt, lines=lines, discounts=order.terms.discounts, taxes=list_taxes(order, receipt.shop, items))
+
+
+def add_savings(receipt: Receipt) -> Receipt:
+    """Return a receipt whose lines have their savings. A promotion from a minimum spend stays below the lines."""
+    if not receipt.promotions:
+        return receipt
+    on_basket = _find_basket_promotions(receipt.terms)
+    on_units = [one for one in receipt.promotions if one.promotion_id not in on_basket]
+    lines = [line._replace(savings=read_pricing(line.row.pricing).name_savings(on_units)) for line in receipt.lines]
+    return replace(receipt, lines=lines)
+
+
+def _find_basket_promotions(terms: Terms) -> set[UUID]:
+    try:
+        settings = shop.at_version(terms.promotions_version or terms.shop_version)
+    except NotFound:  # a till has brought the order back after a restore
+        settings = shop.current()
+    return {one.promotion_id for one in settings.promotions if one.kind == SPEND}
 
 
 def _list_units_left(order: Order) -> list[ReceiptLine]:

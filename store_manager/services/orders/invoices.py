@@ -416,12 +416,16 @@ def misfit_error(order_id: UUID, reason: Misfit, message: str) -> SaleDoesNotFit
     return SaleDoesNotFit(message, order_id=str(order_id), order_number=number_of(order_id), reason=reason)
 
 
-def quote(basket: baskets.Basket) -> Invoice:
-    """Return what a basket costs today, in the form of an invoice. It writes nothing, and raises as `baskets.draft`."""
+def quote(basket: baskets.Basket) -> tuple[Invoice, list[list[str]]]:
+    """Return what a basket costs today in the form of an invoice, and the names of each line's promotions.
+
+    It writes nothing, and raises as `baskets.draft`.
+    """
     order = baskets.quote(basket)
     items = [bookings.Item(one.row, one.row.quantity, one.payable, one.pricing.taxes) for one in order.present_lines]
     settings, buyer = shop.read(), find_customer(order)
-    return Invoice(
+    savings = [line.pricing.name_savings(order.terms.promotions) for line in order.present_lines]
+    invoice = Invoice(
         **invoice_contents.describe(order, items, settings),
         **invoice_contents.describe_letterhead(invoice_contents.seller_of(settings), buyer, settings),
         edition=EDITION,
@@ -429,6 +433,7 @@ def quote(basket: baskets.Basket) -> Invoice:
         issued_on=_day_at(order.location, clocks.now(), basket.timezone),
         buyer=buyer,
     )
+    return invoice, [[saving.name for saving in of_line] for of_line in savings]
 
 
 def get(number: str) -> Invoice:

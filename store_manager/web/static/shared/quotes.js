@@ -13,7 +13,7 @@ import { table } from "../ui/table.js";
 import { texts } from "../ui/texts.js";
 import { addressOfCustomer, MailButton, mayMail } from "./mail.js";
 import { priceText } from "./measures.js";
-import { taxName } from "./orders/details.js";
+import { drawSavings, taxName } from "./orders/details.js";
 import { decimalOf, figures, nameUnits, unitsOf } from "./orders/labels.js";
 import { printSavedQuote } from "./orders/printing.js";
 
@@ -85,6 +85,10 @@ export function QuoteGoods({ quote }) {
       h("span", { class: "order-item" }, nameUnits(line, line.quantity)),
       line.note && h("span", { class: "small" }, line.note),
       h("span", { class: "soft small" }, line.unit ? price : orders("each", { price })),
+      drawSavings(
+        savings.filter((one) => lines[one.line] === line),
+        currency,
+      ),
     );
   }
   /** @param {string} name @param {string[]} amounts @returns {[string, string]} */

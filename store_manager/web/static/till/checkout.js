@@ -17,7 +17,7 @@ import { serveCustomer } from "./equipment/attach.js";
 import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
-import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
+import { listSavings, orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
 import { confirmShortages, sendAllowingShort } from "./shortages.js";
 
 /**
@@ -111,13 +111,16 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
 }
 
 /** Return what a manager approves of a sale. @param {Till} till @param {Sale["slip"]} slip */
-export const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, total }) => [
-  ...promotions.map(({ name, amount }) => `${name} ${money(`-${amount}`)}`),
-  ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
-  ...cards.map(({ amount }) => `${t("sell_gift_card")} ${money(amount)}`),
-  `${t("total")} ${money(total)}`,
-  ...(cards.length > 0 ? payments.map(({ method, amount }) => `${methodName(method)} ${money(amount)}`) : []),
-];
+export function summaryOf({ money }, slip) {
+  const { discounts, cards, payments, total } = slip;
+  return [
+    ...listSavings(slip).map(({ name, amount }) => `${name} ${money(`-${amount}`)}`),
+    ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
+    ...cards.map(({ amount }) => `${t("sell_gift_card")} ${money(amount)}`),
+    `${t("total")} ${money(total)}`,
+    ...(cards.length > 0 ? payments.map(({ method, amount }) => `${methodName(method)} ${money(amount)}`) : []),
+  ];
+}
 
 /** Read again everything that the total of a cart depends on. @param {Till} till */
 export async function refresh(till, cart = till.cart) {

@@ -52,7 +52,7 @@ export function SlipLines({ till, sale: { slip } }) {
   return h(
     Fragment,
     null,
-    slip.lines.map(({ name, note, quantity, unit, price, pricePer, total }) =>
+    slip.lines.map(({ name, note, quantity, unit, price, pricePer, total, savings }) => [
       figure(
         [
           quantity === 1 && !unit
@@ -62,7 +62,8 @@ export function SlipLines({ till, sale: { slip } }) {
         ],
         total,
       ),
-    ),
+      savings?.map((one) => figure(h("span", { class: "line-saving" }, one.name), `-${one.amount}`)),
+    ]),
     slip.cards.map(({ code, amount }) => figure(`${t("GIFT_CARD")} ${code}`, amount)),
     slip.kits?.map((name) => h("p", { class: "figure" }, name)),
     slip.promotions?.map(({ name, amount }) => figure(name, `-${amount}`)),

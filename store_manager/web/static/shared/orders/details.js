@@ -67,8 +67,20 @@ export function OrderGoods({ order }) {
   );
 }
 
+/** Name the offers that have reduced a line. @param {{ name: string | undefined, amount: string }[]} savings @param {string} currency */
+export const drawSavings = (savings, currency) =>
+  savings.map(({ name, amount }) => h("span", { class: "small" }, `${name} ${money(`-${amount}`, currency)}`));
+
+/** A server of 1.5.0 names no savings of a line. @param {Order} order @param {Line} line */
+const nameSavings = ({ promotions }, { savings = [] }) =>
+  savings.map(({ promotion_id, amount }) => ({
+    name: promotions.find((one) => one.promotion_id === promotion_id)?.name,
+    amount,
+  }));
+
 /** @param {Order} order */
-function drawLines({ lines, currency, status }) {
+function drawLines(order) {
+  const { lines, currency, status } = order;
   /** @param {Line} line */
   function describe(line) {
     const price = priceText(line.unit_price, line.unit ?? undefined, line.price_per ?? 1, currency);
@@ -90,6 +102,7 @@ function drawLines({ lines, currency, status }) {
           : mark("units_returned", line.returned),
         mark("units_given_up", line.given_up),
       ),
+      drawSavings(nameSavings(order, line), currency),
     );
   }
   return table({

@@ -360,6 +360,8 @@ export function priceBasket(basket, shop, at) {
   const lineSavings = lines.map((_, index) => sum(ofGoods.map((saving) => saving.lines[index] ?? 0n)));
   return {
     ...priced,
+    /** The savings that are shown at their lines: all but those from a minimum spend. */
+    unitSavings: ofGoods,
     /** What each line saves, without its share of the savings from a minimum spend. */
     lineSavings,
     hasGroupSaving: campaign?.promotions.some(

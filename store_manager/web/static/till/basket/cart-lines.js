@@ -9,6 +9,7 @@ import { texts } from "../../ui/texts.js";
 import { nameOf, stockIdOf } from "../catalogue.js";
 import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
+import { savingsAt } from "../offline/slips.js";
 import { NoteInput } from "../scan/note-input.js";
 import { NumberInput } from "../scan/number-input.js";
 import { OpenScan } from "../scan/open-scans.js";
@@ -22,7 +23,7 @@ import { describeNextStep } from "./rewards.js";
  * @import {Line} from "./basket.js"
  * @import {Till} from "../till.js"
  * @typedef {{till: Till, cart: Cart, onDiscount?: ((line: Line) => void) | undefined}} Props
- * @typedef {Props & {line: Line, total: string, saving: string | undefined,
+ * @typedef {Props & {line: Line, total: string, saving: string | undefined, offers: string,
  *   hint: string | undefined, available: number | undefined, isNewest: boolean, isRetired: boolean,
  *   isBeyondQuote: boolean, isOpen: boolean, onOpen: (lineId: number | undefined) => void}} LineProps
  */
@@ -66,6 +67,7 @@ export function CartLines({ till, cart, onDiscount }) {
         onDiscount,
         total: toDecimal(priced.lines[index].total, till.places),
         saving: priced.lineSavings[index] ? toDecimal(priced.lineSavings[index], till.places) : undefined,
+        offers: nameOffers(savingsAt(priced, index, till.places)),
         hint: line.id === openId ? describeNextStep({ till, cart }, line.id) : undefined,
         available: available.get(stockIdOf(line.product)),
         isNewest: line.id === cart.newestLineId,
@@ -88,6 +90,10 @@ export function CartLines({ till, cart, onDiscount }) {
   );
 }
 
+/** The row has the sum, so a single offer needs no amount. @param {import("../offline/slips.js").Saved[]} savings */
+const nameOffers = (savings) =>
+  savings.map(({ name, amount }) => (savings.length > 1 ? `${name} ${money(`-${amount}`)}` : name)).join(" · ");
+
 /** Draw a line again only when its properties change, so that a scan costs the same in a long basket. @param {LineProps} props */
 const KeptLine = (props) => useMemo(() => h(CartLine, props), Object.values(props));
 
@@ -104,6 +110,7 @@ function CartLine({
   line,
   total,
   saving,
+  offers,
   hint,
   available,
   isNewest,
@@ -129,6 +136,7 @@ function CartLine({
       h("span", { class: "name" }, nameOf(product)),
       h("span", { class: "number total" }, money(total), saving && h("small", null, money(`-${saving}`))),
     ),
+    offers && h("span", { class: "item-note offer-names" }, offers),
     isBeyondQuote && h("span", { class: "item-note" }, texts("quotes")("not_quoted")),
     line.note && !isOpen && h("span", { class: "item-note" }, line.note),
     notes.filter(Boolean).map((note) => h("span", { class: "line-note" }, note)),

@@ -8,16 +8,19 @@ import { parseRoute } from "../../ui/routes.js";
 import { session, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { taxLabel } from "../last-sale.js";
-import { slipOf } from "../offline/slips.js";
+import { listSavings, slipOf } from "../offline/slips.js";
 
 /**
  * @import {Till} from "../till.js"
- * @typedef {{name: string, details?: string, amount: string}} Row
+ * @typedef {{name: string, details?: string, amount: string, savings?: Row[]}} Row
  * @typedef {{customer?: string, lines: Row[], savings: Row[], taxes: Row[], saved?: string, total: string, change?: string, isPaid: boolean}} Bill
  * @typedef {{shop: string, bill?: Bill}} Shown
  */
 
 const t = texts("counter");
+
+/** @param {import("../offline/slips.js").Saved} saving */
+const rowOfSaving = ({ name, amount }) => ({ name, amount: money(`-${amount}`) });
 
 /** @param {Till} till @returns {Bill | undefined} */
 function describeBill(till) {
@@ -29,22 +32,20 @@ function describeBill(till) {
   if (!slip) {
     return undefined;
   }
-  const savings = [
-    ...(slip.promotions ?? []),
-    ...slip.discounts.map(({ amount }) => ({ name: t("discount"), amount })),
-  ];
-  const saved = savings.reduce((sum, { amount }) => sum + Number(amount), 0);
+  const discounts = slip.discounts.map(({ amount }) => ({ name: t("discount"), amount }));
+  const saved = [...listSavings(slip), ...discounts].reduce((sum, { amount }) => sum + Number(amount), 0);
   return {
     customer: cart.isEmpty ? undefined : slip.customer,
     lines: [
-      ...slip.lines.map(({ name, quantity, unit, price, pricePer, total }) => ({
+      ...slip.lines.map(({ name, quantity, unit, price, pricePer, total, savings }) => ({
         name,
         details: `${quantityText(quantity, unit)} × ${priceText(price, unit, pricePer)}`,
         amount: money(total),
+        savings: savings?.map(rowOfSaving) ?? [],
       })),
       ...slip.cards.map(({ amount }) => ({ name: t("GIFT_CARD"), amount: money(amount) })),
     ],
-    savings: savings.map(({ name, amount }) => ({ name, amount: money(`-${amount}`) })),
+    savings: [...(slip.promotions ?? []), ...discounts].map(rowOfSaving),
     taxes: slip.taxes.map((tax) => ({ name: taxLabel(till, slip, tax), amount: money(tax.amount) })),
     saved: saved > 0 ? money(saved) : undefined,
     total: money(slip.total),

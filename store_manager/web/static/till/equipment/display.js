@@ -24,7 +24,7 @@ const drawBill = ({ customer, lines, savings, taxes, saved, total, change, isPai
   h(
     "section",
     { class: "goods", tabIndex: 0, "aria-label": counter("basket") },
-    lines.map((row) => drawRow(row, "")),
+    lines.map((row) => [drawRow(row, ""), row.savings?.map((saving) => drawRow(saving, "saving"))]),
   ),
   h(
     "div",

@@ -11,12 +11,13 @@ import { nameOf } from "../catalogue.js";
  * @import {Basket, CardLoad, priceBasket} from "../basket/basket.js"
  * @import {Payment} from "../basket/tenders.js"
  * @typedef {ReturnType<typeof priceBasket>} Priced
+ * @typedef {{name: string, amount: string}} Saved
  *
  * @typedef {object} Slip
- * @property {{name: string, note?: string | undefined, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
- * @property {{name: string, amount: string}[]} [promotions]
+ * @property {{name: string, note?: string | undefined, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined, savings?: Saved[]}[]} lines
+ * @property {Saved[]} [promotions] Those that stand at no line.
  * @property {string | undefined} [customer] The name, if the customer's group has saved something.
- * @property {string[]} [kits] The names of those that save nothing. The others are among the `promotions`.
+ * @property {string[]} [kits] The names of those that save nothing. The others are among the savings.
  * @property {number} [points] What the customer has earned.
  * @property {{reason: string, amount: string}[]} discounts
  * @property {{code: string, percent: string, amount: string}[]} taxes
@@ -29,6 +30,16 @@ import { nameOf } from "../catalogue.js";
  * @property {string | undefined} [rounding]
  * @property {string | undefined} [excess]
  */
+
+/** Return what each offer takes off a line. @param {Priced} priced @param {number} index @param {number} places @returns {Saved[]} */
+export const savingsAt = ({ unitSavings }, index, places) =>
+  unitSavings.flatMap(({ name, lines }) => (lines[index] ? { name, amount: toDecimal(lines[index], places) } : []));
+
+/** Return the savings of the lines, and then those of the whole basket. @param {Slip} slip */
+export const listSavings = ({ lines, promotions = [] }) => [
+  ...lines.flatMap((line) => line.savings ?? []),
+  ...promotions,
+];
 
 /**
  * @param {Basket} basket
@@ -50,8 +61,11 @@ export function slipOf(basket, priced, paid, places) {
       unit: product.unit,
       pricePer: product.price_per,
       total: amount(priced.lines[index]?.total),
+      savings: savingsAt(priced, index, places),
     })),
-    promotions: priced.savings.map((one) => ({ name: one.name, amount: amount(one.amount) })),
+    promotions: priced.savings
+      .filter((one) => !priced.unitSavings.includes(one))
+      .map((one) => ({ name: one.name, amount: amount(one.amount) })),
     customer: priced.hasGroupSaving ? basket.customer?.name : undefined,
     kits: priced.kits
       .filter(({ promotion }) => !priced.savings.some((one) => one.promotionId === promotion.promotion_id))
