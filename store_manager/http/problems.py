@@ -24,8 +24,9 @@ from store_manager.errors import (
     RequestInvalid,
     StoreError,
     TooManyRequests,
+    TotalChanged,
 )
-from store_manager.http import hints, rates, vocabularies
+from store_manager.http import former_tills, hints, rates, vocabularies
 from store_manager.http.fields import IdField, TextField, TimeField, WholeField
 from store_manager.http.proxies import locate
 from store_manager.http.representations import Representation
@@ -290,6 +291,9 @@ PROBLEM = Representation(
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
+        "savings": TextField(
+            description="With `TOTAL_CHANGED` for a basket: what promotions have taken off that total", example="3.00"
+        ),
         "refund": TextField(
             description="With `TOTAL_CHANGED`: the right refund, if the expected one was wrong", example="5.52"
         ),
@@ -382,6 +386,8 @@ def handle(error: Exception) -> Response | HTTPException:
     """Return the response for an exception; log an unexpected one, and keep its details from the caller."""
     if isinstance(error, AccessKeyNeeded):
         error = rates.count_failure(error)
+    if isinstance(error, TotalChanged):
+        error = former_tills.reword(error)
     if isinstance(error, StoreError):
         return _respond_to_store_error(error)
     if isinstance(error, HTTPException):

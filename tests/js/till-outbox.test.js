@@ -46,6 +46,19 @@ test("nothing is sent if the disk refuses the sale", async () => {
   assert.deepEqual(outbox.sent, []);
 });
 
+test("a waiting order whose total has changed is placed at the new total once the clerk agrees", async () => {
+  const outbox = tab(memory(), refused(409, "STOCK_SHORT"), refused(409, "TOTAL_CHANGED"), BOOKED);
+  await outbox.keep({ ...sale("1"), path: "/orders", body: { expected_total: "9.00" } });
+  await outbox.send();
+  await outbox.retry("1");
+  await outbox.retry("1");
+  assert.deepEqual(
+    outbox.sent.map(({ body }) => body.expected_total),
+    ["9.00", "9.00", undefined],
+  );
+  assert.equal(outbox.sales[0].state, "booked");
+});
+
 test("a sale without a response is sent again as an offline sale with the same key", async () => {
   const table = memory();
   assert.equal(await tab(table, SILENCE).submit(sale("1"), { online: true }), undefined);

@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Discount
     from store_manager.models.products import Product
     from store_manager.models.users import User
+    from store_manager.services.shop.values import Shop
 
 FIRST_VERSION = 1
 """An order with this version was changed by no other call than the one that wrote it."""
@@ -219,8 +220,12 @@ def build_order(
     user: User | None,
     *,
     allows_unknown_cards: bool = False,
+    promotions_of: Shop | None = None,
 ) -> Order:
-    """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products."""
+    """Return a PENDING order, priced with the tax rates of `at` (naive UTC). `found` has all its products.
+
+    Its promotions are those of the present settings, unless `promotions_of` names others.
+    """
     rates, terms = find_terms(found.values(), user, at, basket.timezone, basket.location)
     lines = [
         build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at, found=found)
@@ -253,7 +258,7 @@ def build_order(
     terms.discounts = (*basket.quoted_discounts, *basket.discounts)
     if basket.promotions:
         lines, terms = promotion_lines.apply(
-            basket.promotions, shop.current(), lines[0], lines, terms, found=found, price=price
+            basket.promotions, promotions_of or shop.current(), lines[0], lines, terms, found=found, price=price
         )
     return price(lines, terms, basket.currency)
 
@@ -406,4 +411,6 @@ def check_total(order: Order, expected: Decimal | None) -> None:
     """Raise `TotalChanged` if the caller expects another total."""
     total = order.head.order_total
     if expected is not None and expected != total:
-        raise TotalChanged(f"The total is {total}, not {expected}; nothing was changed.", total=str(total))
+        saved = sum((one.amount for one in order.terms.promotions), 0 * total)
+        message = f"The total is {total}, not {expected}; nothing was changed."
+        raise TotalChanged(message, total=str(total), savings=str(saved))

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
-from uuid import uuid5
+from uuid import uuid4, uuid5
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -29,7 +29,7 @@ from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
 from store_manager.services.orders import offline, payment_entries, pending, quoted_baskets, settling, sold_units
 from store_manager.services.requests import outcomes
-from store_manager.services.stock import reservations
+from store_manager.services.stock import balances, reservations
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -179,6 +179,24 @@ def _check_pays_for_load(payment: Entry, tender: Tender, param: str) -> None:
         except OperationNotAllowed as error:
             error.message += f" To sell a gift card without it, `{param}` must say how the money was paid."
             raise
+
+
+def require_stock(basket: Basket) -> None:
+    """Raise `StockShort` if a sale of this basket would be refused for its stock now. It writes nothing."""
+    if basket.allow_short:
+        return
+    order = quoted_baskets.draft(replace(basket, expected_total=None), uuid4(), clocks.now()).order
+    stocks = balances.find_many(order.stock_demand, order.location)
+    available = {product_id: stocks[product_id].available if product_id in stocks else 0 for product_id in order.demand}
+    short = [
+        reservations.ShortProduct(product_id, units, available[product_id])
+        for product_id, units in order.stock_demand.items()
+        if units > available[product_id]
+    ]
+    if short:
+        raise StockShort(
+            "There is not enough stock; nothing was sold.", lines=pending.describe_short_lines(short, order)
+        )
 
 
 def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -> Sale:

@@ -18,7 +18,7 @@ import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
 import { listSavings, orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
-import { confirmShortages, sendAllowingShort } from "./shortages.js";
+import { confirmShortages, describeShortages, sendAllowingShort } from "./shortages.js";
 
 /**
  * @import {Sale} from "./offline/outbox.js"
@@ -132,15 +132,17 @@ export async function refresh(till, cart = till.cart) {
 }
 
 /**
- * Hand a sale to the outbox. Return the refusal if nothing was sold.
- * @param {Till} till @param {Sale} sale @param {object} body @param {Record<string, string>} [headers]
+ * Hand a sale to the outbox. Return the refusal if nothing was sold. Without the online `body`, it is an offline sale.
+ * @param {Till} till @param {Sale} sale @param {object} [body] @param {Record<string, string>} [headers]
  */
 async function store(till, sale, body, headers) {
   try {
     if (sale.id === till.ownPartPayment.id && (await till.partPayments.isTaken(sale.id))) {
       throw new DuplicateSale();
     }
-    return await (till.isOnline && !sale.isLocked ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
+    return await (body && till.isOnline && !sale.isLocked
+      ? till.outbox.submit(sale, body, headers)
+      : till.outbox.keep(sale));
   } catch (error) {
     if (error instanceof DuplicateSale) {
       till.ownPartPayment.giveUp();
@@ -148,6 +150,34 @@ async function store(till, sale, body, headers) {
     }
     throw new Mistake(t("disk_refused"));
   }
+}
+
+/**
+ * Tell whether a server of 1.5.0 has refused a total that is right. That server gives an item the first promotion that
+ * fits, so it would refuse the total again and again. Its refusal names no `savings`.
+ * @param {Till} till @param {Sale} sale @param {Refused} refusal
+ */
+async function isRefusedByFormerRule(till, { slip }, { code, problem }) {
+  if (code !== "TOTAL_CHANGED" || problem.savings !== undefined || !till.cart.priced.asked) {
+    return false;
+  }
+  await refresh(till);
+  return basketAt(till, slip.pickupLocation ?? till.location).total === slip.total;
+}
+
+/**
+ * Keep such a sale as an offline one, which any server books as it was charged. An order has to wait.
+ * @param {Till} till @param {Sale} sale @param {import("./shortages.js").Flag} body @param {Refused} refusal
+ */
+async function keepAsCharged(till, sale, { allow_short }, { problem }) {
+  if (sale.path !== "/sales") {
+    throw new Mistake(t("older_server", { total: till.money(String(problem.total)) }));
+  }
+  if (till.cart.shortages.length > 0 && !allow_short) {
+    throw new Mistake(describeShortages(till, till.cart.shortages).join(" "));
+  }
+  await store(till, sale);
+  till.sync();
 }
 
 /**
@@ -182,6 +212,10 @@ async function submit(till, content, body) {
       summary: summaryOf(till, sale.slip),
     });
     refusal = headers ? await store(till, sale, body, headers) : refusal;
+  }
+  if (refusal && (await isRefusedByFormerRule(till, sale, refusal))) {
+    await keepAsCharged(till, sale, body, refusal);
+    refusal = undefined;
   }
   if (!refusal) {
     till.endSale(sale.id);

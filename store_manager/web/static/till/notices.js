@@ -17,7 +17,7 @@ import { RefusedMails } from "./mail.js";
 import { OtherStore } from "./offline/other-store.js";
 import { sendAgain } from "./offline/sent-payments.js";
 import { listInterrupted } from "./offline/sent-steps.js";
-import { WaitingSales } from "./offline/waiting-sales.js";
+import { SendAgain, WaitingSales } from "./offline/waiting-sales.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
@@ -80,7 +80,7 @@ function Unsettled({ till, sale }) {
     h(
       "div",
       { class: "buttons" },
-      !sale.order && h(Action, { class: "quiet", run: () => till.outbox.retry(sale.id) }, t("send_again")),
+      !sale.order && h(SendAgain, { till, sale }),
       h(Action, { class: "quiet", run: discard }, t(sale.order ? "understood" : "discard")),
     ),
   );

@@ -267,7 +267,7 @@ async function send(method, path, address, options) {
 async function sendAllowed(method, path, address, options) {
   let headers = {
     ...headersOf(options),
-    ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "customers" }),
+    ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "customers", "Till-Pricing": "lowest" }),
   };
   for (let attempt = 0; ; attempt++) {
     const body = options.file ?? JSON.stringify(options.body);

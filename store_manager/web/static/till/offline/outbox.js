@@ -45,6 +45,9 @@ const BOOKED_KEPT = 20;
 const isFromOlderServer = (refusal) =>
   refusal?.problem.errors?.some(({ message }) => /^is (unknown; known are|read-only here)/.test(message));
 
+/** Tell whether an order was refused because the store has another total than its slip. @param {Sale} sale */
+export const hasOtherTotal = ({ path, problemCode }) => path === "/orders" && problemCode === "TOTAL_CHANGED";
+
 /** Another tab has stored a sale with this id. */
 export class DuplicateSale extends Error {}
 
@@ -226,11 +229,13 @@ export class Outbox {
   }
 
   /**
-   * Send a refused sale again.
+   * Send a refused sale again. An order that has another total by now gets that total.
    * @param {string} id
    */
   async retry(id) {
-    await this.#advance(id, { state: "waiting", notBefore: 0 });
+    const order = this.refused.find((sale) => sale.id === id && hasOtherTotal(sale));
+    const repriced = order && { body: { ...order.body, expected_total: undefined } };
+    await this.#advance(id, { state: "waiting", notBefore: 0, ...repriced });
     await this.send();
   }
 

@@ -8,6 +8,7 @@ import { Fragment, h, useLayoutEffect, useState } from "../../ui/preact.js";
 import { mustSignIn, session } from "../../ui/session.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { drawSlip, LastSale } from "../last-sale.js";
+import { hasOtherTotal } from "./outbox.js";
 
 /**
  * @import {Sale} from "./outbox.js"
@@ -58,6 +59,12 @@ function stateOf({ isLocked, isOnline, outbox }, sale) {
     return "for_connection";
   }
   return outbox.obstacle === "older server" ? "for_upgrade" : "sending";
+}
+
+/** @param {{till: Till, sale: Sale}} props */
+export function SendAgain({ till, sale }) {
+  const label = texts("counter")(hasOtherTotal(sale) ? "order_at_new_total" : "send_again");
+  return h(Action, { class: "quiet", run: () => till.outbox.retry(sale.id) }, label);
 }
 
 /** Only the server's words name a wrong field. @param {Sale} sale */
@@ -122,9 +129,7 @@ function Row({ till, sale, onPrint }) {
       "div",
       { class: "buttons" },
       h("span", { class: state === "refused" ? "mark bad" : "mark warn" }, t(state)),
-      state === "refused" &&
-        till.isOnline &&
-        h(Action, { class: "quiet", run: () => till.outbox.retry(sale.id) }, texts("counter")("send_again")),
+      state === "refused" && till.isOnline && h(SendAgain, { till, sale }),
       onPrint && h(Action, { class: "quiet", run: onPrint }, t("print_again")),
     ),
   );
