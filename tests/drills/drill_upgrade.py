@@ -9,7 +9,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -60,7 +59,7 @@ class Shop:
             "LAB_NETWORK": NETWORK,
             "PIP_COMPILE": "0",
             "HTTP_HOST": "127.0.0.1",
-            "PYTHON": os.path.realpath(sys.executable),
+            "PYTHON": "/usr/bin/python3",  # as in a shop; on Debian 12, the upgrade must change to a newer one
         }
 
     def start(self, command, folder=None, output=subprocess.PIPE):
