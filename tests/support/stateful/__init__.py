@@ -10,7 +10,7 @@ and compares the accountant's page with what `accountant` predicts.
 To add an endpoint:
 
 - If it changes stock or money, add an action to `machine`, and its effect to `model` or `goods`.
-- If it moves money, add an action to `money_stories` too.
+- If it moves money, add an action to `money_actions` too.
 - If it moves units, add an action to `shelves` too, and let that `tell` the accountant.
 - If it changes an order, see `order_table`. A refusal must name the call that works instead, and the pages need its
   text in the area `refusals`.
@@ -23,5 +23,5 @@ belong to `make chaos`.
 import pytest
 
 _JUDGES = ("machine", "clerk", "oracle", "books", "shelves", "shelf_stories")
-_JUDGES += ("order_shop", "order_stories", "order_wishes", "money_stories")
+_JUDGES += ("order_shop", "order_stories", "order_wishes", "money_stories", "money_actions", "money_counter")
 pytest.register_assert_rewrite(*(f"{__name__}.{name}" for name in _JUDGES))

@@ -32,6 +32,11 @@ def _ignore_progress(*_):
     pass
 
 
+def _read(response):
+    """Return the body, which a 204 lacks."""
+    return response.json or {}
+
+
 def recover():
     keyspaces.finish_background_work()
     assert all(one.finished for one in recovery.recover(recovery.Limits(pending=timedelta(0), unpaid=None)))
@@ -57,16 +62,16 @@ class UnluckyShop(OrderShop):
             if recovers_first:
                 recover()
         response = self.send_from_till(method, path, body, key)
-        if response.json.get("code") == "IDEMPOTENCY_KEY_IN_USE":
+        if _read(response).get("code") == "IDEMPOTENCY_KEY_IN_USE":
             recover()
             response = self.send_from_till(method, path, body, key)
-        if response.json.get("code") == "IDEMPOTENCY_KEY_SPENT":  # recovery has undone the first attempt
+        if _read(response).get("code") == "IDEMPOTENCY_KEY_SPENT":  # recovery has undone the first attempt
             return self.send_from_till(method, path, body, str(uuid4()))
         return response
 
     def send_from_till(self, method, path, body, key):
         response = self._open(method, path, body, Idempotency_Key=key, Till_Records="true")
-        self.records += response.json.get("till_records", [])
+        self.records += _read(response).get("till_records", [])
         return response
 
     def take_a_cell(self):
