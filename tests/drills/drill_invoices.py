@@ -194,6 +194,14 @@ def test_the_rules_accept_one_invoice_of_exempt_sales_that_are_paid(api, find_fa
         assert_accepted(api, find_faults, invoice_together(api, sales, exemption_kind=kind))
 
 
+def test_the_rules_accept_an_invoice_that_is_exempt_from_a_part_of_its_tax(api, find_faults):
+    with invoicing_shop("ontario", country="CA", tax_number="123456789 RT0001"):
+        user_id = open_account(api, tax_exemption="Status card 12", exempt_from="HST:8")
+        items = [new_item("10.37", 3, tax_class=one) for one in ("standard", "reduced", "zero")]
+        sale = api.sell(*items, user_id=user_id, gift_cards=[{"code": api.new_card("5.00"), "amount": 20}])
+        assert find_faults(issue(api, sale)) == []
+
+
 def test_the_rules_accept_one_delivery_address_and_several(api, find_faults):
     site = {"name": "Site <1>", "street": "3, quai Vert", "city": "Bruxelles", "country": "BE"}
     places = (site | {"postcode": "1000", "province": "Brabant"}, site, site | {"city": "Gand"})

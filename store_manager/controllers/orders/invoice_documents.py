@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from decimal import Decimal
 
-    from store_manager.models.invoices import Invoice, InvoicedSale, InvoiceLine
+    from store_manager.models.invoices import Invoice, InvoicedSale, InvoiceLine, InvoiceTax
     from store_manager.models.parties import Party
 
 TEXTS = read_texts("invoice")
@@ -39,6 +39,8 @@ _UNIT_CODES = {None: "H87", "g": "GRM", "ml": "MLT", "mm": "MMT"}
 """Of UN/ECE Recommendation 20."""
 _FRENCH_NOTES = ("PMT", "PMD", "AAB")
 """The subjects on which France demands a sentence: costs of recovery, penalties, and a discount for early payment."""
+_TAX_NOTE = "TXD"
+"""The subject of a statement on taxes."""
 _VAT_SCHEMES = {"AT": 9914, "ES": 9920, "EL": 9933, "HU": 9910, "FR": 9957} | {
     country: scheme
     for scheme, country in enumerate(
@@ -92,7 +94,7 @@ def render_page(
         "invoice": invoice,
         "notes": notes,
         "cancellation": None if invoice.kind == QUOTE else invoices.find_cancellation(invoice),
-        "tax_name": lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
+        "tax_name": partial(_name_tax, language=language),
     }
     if _has_former_page(invoice):
         return _render_former_page(invoice, language, paper, contents)
@@ -151,13 +153,41 @@ def _render_former_page(invoice: Invoice, language: str, paper: str | None, cont
 
 def find_xml_obstacle(invoice: Invoice) -> str | None:
     """Return why EN 16931 can't express an invoice, or None if it can."""
-    if any(len(line.taxes or ()) > 1 for line in invoice.lines):
+    if any(len(_list_charged(invoice, line)) > 1 for line in invoice.lines):
         return "EN 16931 allows one VAT for each line, and a line of this invoice has several taxes"
     if money.decimal_places(invoice.currency) > _MAX_XML_PLACES:
         return f"EN 16931 allows two decimal places, and {invoice.currency} has more"
     if invoice.is_collective and any(map(_differs_from_rate, _sum_vat(invoice).items())):
         return "EN 16931 allows a tax to differ from its rate by under 1, and the roundings of these sales make more"
     return None
+
+
+def _list_taxes(invoice: Invoice, line: InvoiceLine) -> list[InvoiceTax]:
+    return [tax for tax in invoice.taxes if tax.code in (line.taxes or ())]
+
+
+def _list_charged(invoice: Invoice, line: InvoiceLine) -> list[InvoiceTax]:
+    """Return the taxes of a line that have a rate, and from which the buyer is not exempt."""
+    return [tax for tax in _list_taxes(invoice, line) if tax.percent and not tax.exempt]
+
+
+def _is_exempt(invoice: Invoice, line: InvoiceLine) -> bool:
+    """Tell whether an exemption has left a line without any tax."""
+    return any(tax.exempt for tax in _list_taxes(invoice, line)) and not _list_charged(invoice, line)
+
+
+def _note_partial_exemption(invoice: Invoice) -> list[tuple[str | None, str]]:
+    """Return the note on what taxed lines are exempt from. The rule BR-S-10 allows their category no such reason."""
+    taxed = [line for line in invoice.lines if _list_charged(invoice, line)]
+    exempt = {tax.code: tax for line in taxed for tax in _list_taxes(invoice, line) if tax.exempt}
+    if not exempt:
+        return []
+    names = ", ".join(_name_tax(tax, invoice.language) for tax in exempt.values())
+    return [(_TAX_NOTE, TEXTS[invoice.language]["exemption"].format(reason=f"{invoice.exemption} ({names})"))]
+
+
+def _name_tax(tax: InvoiceTax, language: str) -> str:
+    return str((language == "fr" and tax.name_fr) or tax.name or tax.code)
 
 
 def _sum_vat(invoice: Invoice) -> dict[_Vat, _VatSum]:
@@ -181,7 +211,8 @@ def render_xml(invoice: Invoice) -> str:
         raise Conflict(f"{obstacle}. Use its page.")
     texts = TEXTS[invoice.language]
     kind, has_cards = invoice.exemption_kind, any(line.is_gift_card for line in invoice.lines)
-    reasons = [None if kind else invoice.exemption, texts["gift_card"] if has_cards else None]
+    has_exempt_line = any(_is_exempt(invoice, line) for line in invoice.lines)
+    reasons = [invoice.exemption if has_exempt_line and not kind else None, texts["gift_card"] if has_cards else None]
     special = {EXEMPTION_KINDS[kind]: f"{texts[kind]} ({invoice.exemption})"} if kind else {}
     if is_small_firm := _is_of_small_french_firm(invoice):
         special = {"E": texts["small_firm"]}
@@ -189,7 +220,7 @@ def render_xml(invoice: Invoice) -> str:
         "invoice.xml",
         invoice=invoice,
         texts=texts,
-        notes=_list_notes(invoice, invoice.language),
+        notes=_note_partial_exemption(invoice) + _list_notes(invoice, invoice.language),
         sums=_sum_vat(invoice),
         reasons={"E": "; ".join(filter(None, reasons)), "O": texts["outside_vat"], **special},
         is_small_firm=is_small_firm,
@@ -208,12 +239,12 @@ def render_xml(invoice: Invoice) -> str:
 def _vat_of(invoice: Invoice, line: InvoiceLine) -> _Vat:
     if not invoice.seller.tax_number:
         return _Vat("E" if _is_of_small_french_firm(invoice) else "O")
-    tax = next((one for one in invoice.taxes if one.code in (line.taxes or ())), None)
     if line.is_gift_card:  # the standard forbids O beside other categories
         return _Vat("E")
-    if tax and tax.exempt:
+    if _is_exempt(invoice, line):
         return _Vat(EXEMPTION_KINDS.get(invoice.exemption_kind, "E"))
-    return _Vat("S", tax.percent) if tax and tax.percent else _Vat("Z")
+    charged = _list_charged(invoice, line)
+    return _Vat("S", charged[0].percent) if charged else _Vat("Z")
 
 
 def _name_process(invoice: Invoice) -> str:

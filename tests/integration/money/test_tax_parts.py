@@ -3,6 +3,7 @@
 from decimal import Decimal
 
 import pytest
+from lxml import etree
 
 from tests.support.shop.invoices import BUYER, invoicing_shop
 from tests.support.shop.sale_items import as_clerk, new_item, one, taxes_of
@@ -51,6 +52,41 @@ def test_the_rest_of_the_tax_is_on_the_receipt_the_invoice_and_the_tax_report(ap
     rows = read_tax_rows(api)
     assert (rows["HST", 5], rows["HST:8", 8]) == ([100, 0, 5], [0, 100, 0])
     assert "HST:8" not in page_of(api, "/orders/reports/journal")
+
+
+def read_xml(api, invoice):
+    """Return the category, rate, base, tax and reason of each sum, and the notes."""
+    xml = etree.fromstring(page_of(api, f"/invoices/{invoice['number']}.xml").encode())
+    names = ("CategoryCode", "RateApplicablePercent", "BasisAmount", "CalculatedAmount", "ExemptionReason")
+    sums = xml.iterfind(".//{*}ApplicableHeaderTradeSettlement/{*}ApplicableTradeTax")
+    notes = [one.text for one in xml.iter("{*}Content")]
+    return [tuple(one.findtext(f"{{*}}{name}") for name in names) for one in sums], notes
+
+
+@pytest.mark.usefixtures("ontario")
+def test_the_xml_has_the_rate_that_was_charged_and_a_note_on_the_exemption(api):
+    item, loads = new_item("100.00", 2), [{"code": api.post("/gift-cards")["code"], "amount": "30.00"}]
+    sale = api.sell(item, new_item("20.00", tax_class="reduced"), gift_cards=loads, user_id=new_customer(api))
+    invoice, notes = api.on(sale, "invoices"), ["Tax exemption: Status card 12 (HST 8%)"]
+    assert invoice["has_xml"]
+    sums = [("S", "5", "220.00", "11.00", None), ("E", "0", "30.00", "0.00", "Gift card")]
+    assert read_xml(api, invoice) == (sums, notes)
+
+    api.on(sale, "returns", items=[one(item)])
+    assert read_xml(api, api.on(sale, "invoices", entry=2)) == ([("S", "5", "100.00", "5.00", None)], notes)
+
+
+@pytest.mark.parametrize(
+    ("codes", "expected"),
+    [
+        ("QST", ([("S", "5", "100.00", "5.00", None)], ["Tax exemption: Status card 12 (QST)"])),
+        ("GST, QST", ([("E", "0", "100.00", "0.00", "Status card 12")], [])),
+    ],
+)
+def test_a_line_with_two_taxes_has_xml_if_it_is_exempt_from_one_or_both(api, codes, expected):
+    with invoicing_shop("quebec", country="CA", language="en"):
+        user_id = api.call("POST", "/users", **BUYER | RELIEF | {"exempt_from": codes})["user_id"]
+        assert read_xml(api, api.on(api.sell(new_item("100.00"), user_id=user_id), "invoices")) == expected
 
 
 def test_only_the_exempt_part_comes_off_a_price_that_includes_the_tax(api):
