@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional
+from store_manager.dao import chunks, conditional
 from store_manager.dao import listings as listing_rows
+from store_manager.dao.versioned import MAX_KEYS
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.invoices import (
     ANNOUNCEMENTS,
@@ -19,6 +20,7 @@ from store_manager.models.invoices import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from datetime import datetime
     from uuid import UUID
 
@@ -35,6 +37,7 @@ _LIST_BOOKINGS = prepare(InvoicedBooking.objects.filter(series=param(), booking_
 _INSERT_BOOKING = prepare(InvoicedBooking.objects.if_not_exists().insert())
 
 _LIST_PINS = prepare(InvoicePin.objects.filter(order_id=param(), entry__gt=0))
+_LIST_PINS_OF_ORDERS = prepare(InvoicePin.objects.filter(order_id__in=param("keys"), entry__gt=0).limit(None))
 _PIN = prepare(InvoicePin.objects.if_not_exists().insert())
 _FIND_PIN = prepare(InvoicePin.objects.filter(**params("order_id", "entry"), restore=""))
 
@@ -121,6 +124,14 @@ def list_pins(order_id: UUID, *, serial: bool = False) -> list[InvoicePin]:
     return _LIST_PINS.all(order_id=order_id, level=conditional.SERIAL if serial else None)
 
 
+def list_pins_of_orders(order_ids: Iterable[UUID]) -> list[InvoicePin]:
+    """Return the pins of these orders. Those of one order come by entry.
+
+    Consistency: the read level. Idempotent. Partitions: each (order_id), `MAX_KEYS` a statement.
+    """
+    return [row for keys in chunks.split(order_ids, MAX_KEYS) for row in _LIST_PINS_OF_ORDERS.all(keys=keys)]
+
+
 def pin(wanted: InvoicePin, earlier: int) -> bool:
     """Write a pin unless its order has more than `earlier` pins since the restore. False may also mean it was written.
 
@@ -179,12 +190,12 @@ def list_missing_of_order(order_id: UUID) -> list[MissingCreditNote]:
     return _LIST_MISSING_OF_ORDER.all(order_id=order_id)
 
 
-def add_missing(order_id: UUID, entry: int, at: datetime) -> None:
-    """List a refund that may lack its credit note.
+def add_missing(order_id: UUID, entry: int, at: datetime, *, waived_at: datetime | None = None) -> None:
+    """List a refund that may lack its credit note. It replaces an earlier row, and so ends that row's waiver.
 
     Consistency: the write level. Idempotent. Partition: (scope).
     """
-    _ADD_MISSING.run(scope=listing_rows.ALL, order_id=order_id, entry=entry, listed_at=at)
+    _ADD_MISSING.run(scope=listing_rows.ALL, order_id=order_id, entry=entry, listed_at=at, waived_at=waived_at)
 
 
 def remove_missing(order_id: UUID, entry: int) -> None:

@@ -42,12 +42,16 @@ LIMIT_SET, DEBT_PAID, WRITTEN_OFF = "LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"
 WITHDRAWN = "WITHDRAWN"
 """How a quote ends early."""
 
+CREDIT_NOTE_WAIVED = "CREDIT_NOTE_WAIVED"
+"""An owner has decided that a refund of an order gets no credit note."""
+
 REOPENED = "REOPENED"
 """Closed months are open again. It is listed with the main location."""
 
 ACTIONS = (
     *(CREATED, CHANGED, REVOKED, DELETED, LOCKED, UNLOCKED, RECOVERED, CLOSED, PAID_OUT, DRAWER_OPENED),
     *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF, WITHDRAWN, REOPENED),
+    CREDIT_NOTE_WAIVED,
 )
 """The actions above. Other changes have a status, the kind of a handover or the reason of a movement as theirs."""
 
@@ -77,8 +81,9 @@ class Change(Listing):
     kind = shown(columns.Text(), f"What was changed: {', '.join(KINDS)}", example=PRODUCT)
     action = shown(
         columns.Text(),
-        "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
-        "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
+        "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP, RETURNED or "
+        "CREDIT_NOTE_WAIVED; the `reason` of a movement; "
+        "CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
         "till, FLOAT, IN, OUT, CLOSED, RECOUNT or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
         "CODE_REPLACED, IMPORTED or IMPORT_UNDONE; for a quote, CREATED or WITHDRAWN; for closed months, REOPENED",
         example=CHANGED,

@@ -370,7 +370,7 @@ class MissingCreditNote(StoreModel):
     """A refund of invoiced goods that may lack its credit note. Serves: the list of those that wait for a person.
 
     Plain, idempotent writes. A row may outlast its cause, so readers check the order and its documents. Scope `all`.
-    Partition size: 1 short row for each such refund, which is usually none.
+    Partition size: 1 short row for each such refund and each waiver, which is usually none.
     """
 
     __table_name__ = "missing_credit_notes"
@@ -380,3 +380,5 @@ class MissingCreditNote(StoreModel):
     entry = columns.Integer(primary_key=True)
     """The first entry of the refund in the order."""
     listed_at = columns.DateTime()
+    waived_at = columns.DateTime()
+    """When an owner decided to do without the credit note. Such a row stays until the sale gets another invoice."""

@@ -18,6 +18,7 @@ from tests.support.shop.tills import configured_shop
 
 PRINTED = "return document.getElementById('receipt')?.contentDocument.title"
 ORDER_NUMBER = "Customer\u2019s order number"
+MISSING = "/invoices/reports/missing-credit-notes"
 
 
 def search_the_invoices(page, number, order):
@@ -40,15 +41,24 @@ def search_the_invoices(page, number, order):
 
 def issue_a_missing_credit_note(page, site, order):
     with failing_credit_notes():
-        site.post(f"/orders/{order['order_id']}/returns", {"refund": "1.00"})
+        for refund in ("1.00", "0.50"):
+            site.post(f"/orders/{order['order_id']}/returns", {"refund": refund})
     page.open("/office")
-    page.click("1 missing credit note")
+    page.click("2 missing credit notes")
     page.check("home-credit-notes")
     page.click(f"{order['number']} · $1.00")
     page.click("Invoice of this sale")
     page.click("Issue the credit note for refund 2")
     page.see("Credit note 20")
     page.see("first cancel its credit notes")
+    page.see_no("Do without a credit note for refund 2")
+    page.see("Do without a credit note for refund 3")
+    page.check("invoice-missing-credit-note")
+    page.click("Do without a credit note for refund 3")
+    page.see("Do without the credit note of $0.50?")
+    page.click("Do without it")
+    page.see_no("Do without the credit note")
+    page.wait(lambda: not site.get(f"{MISSING}?order_id={order['order_id']}")["refunds"], "the waiver")
 
 
 def print_the_credit_note_of_a_return(page, site, order):

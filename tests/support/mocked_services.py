@@ -9,6 +9,7 @@ from uuid import UUID
 
 import pytest
 
+from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import users as user_rows
 from store_manager.models import OrderRow, Product
@@ -58,6 +59,7 @@ def _serve_what_orders_lack(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let no order wait for its goods, and no customer have a name."""
     monkeypatch.setattr(stock_rows, "find_many", lambda _: {})
     monkeypatch.setattr(user_rows, "find_names", lambda _: {})
+    monkeypatch.setattr(invoice_rows, "list_pins_of_orders", lambda _: [])
 
 
 def serve_orders(monkeypatch: pytest.MonkeyPatch, page: Any) -> Mock:

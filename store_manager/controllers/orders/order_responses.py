@@ -86,8 +86,9 @@ def _show_page(page: Page[Order]) -> Page[ShownOrder]:
 
 
 def _has_unversioned_parts(order: Order) -> bool:
-    """Tell whether `waiting` or `customer_name` may have had another value in this version of an order."""
-    return order.head.status in OPEN_STATUSES or order.head.user_id is not None
+    """Tell whether `waiting`, `customer_name` or `actions` may have had another value in this version of an order."""
+    head = order.head
+    return head.status in OPEN_STATUSES or head.user_id is not None or allowed_actions.depends_on_invoice(order)
 
 
 def single_order(name: str, fields: Fields) -> Representation:
@@ -426,9 +427,8 @@ ORDER = single_order(
         ),
         "actions": restx.List(
             TextField(limits=vocabularies.ORDER_ACTION),
-            attribute=allowed_actions.list_allowed,
             required=True,
-            description="What its state allows now. The caller's role, the stock or an invoice may still refuse that",
+            description="What its state allows now. The caller's role or the stock may still refuse that",
         ),
         "refundable": MoneyField(
             attribute=fulfilments.find_refundable, description="The largest `refund` without units", required=True

@@ -85,7 +85,7 @@ class InvoiceCheck(Check[Invoice, str]):
 
 
 class MissingCreditNoteCheck(Check[MissingCreditNote, "UUID"]):
-    """Checks that the refunds which are listed as lacking their credit note do lack it."""
+    """Checks that the refunds which are listed as lacking their credit note do lack it, or have a waiver."""
 
     name = "missing_credit_notes"
 
@@ -110,7 +110,7 @@ class MissingCreditNoteCheck(Check[MissingCreditNote, "UUID"]):
                 partial(invoice_rows.remove_missing, key, row.entry),
             )
             for row in rows
-            if row.entry not in needed
+            if row.entry not in needed and not row.waived_at
         ]
 
 

@@ -16,6 +16,7 @@ from store_manager.services.orders import (
     cancellation_fees,
     corrections,
     fulfilments,
+    invoices,
     items,
     late_customers,
     lifecycle,
@@ -90,6 +91,16 @@ _RULES: dict[OrderAction, tuple[_Rule, ...]] = {
 }
 
 
-def list_allowed(order: Order) -> list[OrderAction]:
-    """Return the actions that the state of an order allows."""
-    return [action for action, rules in _RULES.items() if all(rule(order) for rule in rules)]
+def _allows(order: Order, action: OrderAction) -> bool:
+    return all(rule(order) for rule in _RULES[action])
+
+
+def depends_on_invoice(order: Order) -> bool:
+    """Tell whether an order may have an invoice, which would take one of its actions away."""
+    return invoices.was_sold(order) and _allows(order, OrderAction.SET_CUSTOMER)
+
+
+def list_allowed(order: Order, *, is_invoiced: bool) -> list[OrderAction]:
+    """Return the actions that the state of an order allows. An invoice names the customer, who then stays."""
+    allowed = [action for action in _RULES if _allows(order, action)]
+    return [action for action in allowed if not (is_invoiced and action == OrderAction.SET_CUSTOMER)]

@@ -4,12 +4,14 @@ A refund and an invoice each look for the other after their own write, so one of
 what a refund has begun, and an intent of its own what an invoice has begun.
 
 A credit note that is not issued is listed as missing, and waits for a person. So does every credit note that a restore
-may have lost: its customer may have the paper already.
+may have lost: its customer may have the paper already. An owner may waive a missing one, which is then issued only on
+request.
 """
 
 from __future__ import annotations
 
 import re
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
@@ -18,13 +20,15 @@ import structlog
 from store_manager import clocks
 from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import orders as order_rows
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError, field_error
+from store_manager.models.changes import CREDIT_NOTE_WAIVED
 from store_manager.models.intents import Scope
 from store_manager.models.invoices import INVOICE, MissingCreditNote, slot_of
 from store_manager.models.order_money import EntryKind
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
+from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.money import bookings
 from store_manager.services.orders import invoices
 from store_manager.services.orders.invoice_contents import ChosenDetails
@@ -78,11 +82,13 @@ def list_refunds(order: Order) -> list[Refund]:
 
 
 def list_uncredited(order: Order) -> list[Refund]:
-    """Return the refunds for which the standing invoice of an order has never had a credit note."""
+    """Return the refunds for which the standing invoice of an order has never had a credit note, nor a waiver."""
     refunds = list_refunds(order)
     marks = invoices.list_marks(order.head.order_id, serial=True) if refunds else []
     invoice = _find_invoice(order, marks)
-    return [one for one in refunds if not _was_credited(one, invoice, marks)] if invoice else []
+    uncredited = [one for one in refunds if not _was_credited(one, invoice, marks)] if invoice else []
+    waived = read_waivers(order.head.order_id) if uncredited else {}
+    return [one for one in uncredited if one.entry not in waived]
 
 
 def _find_invoice(order: Order, marks: Sequence[Mark]) -> Mark | None:
@@ -205,18 +211,49 @@ def select_missing(order_id: UUID, rows: Iterable[MissingCreditNote]) -> list[Re
     return [refund for refund in _read_uncredited(order_id) if refund.entry in entries]
 
 
-def find_missing(*, limit: int, cursor: str | None) -> paging.Page[Refund]:
+def find_missing(*, limit: int, cursor: str | None, order_id: UUID | None = None) -> paging.Page[Refund]:
     """Return the refunds whose credit notes are missing, of up to `limit` orders at the caller's locations."""
     after = paging.decode_cursor(cursor, _CURSOR) or ""
     by_order: dict[UUID, list[MissingCreditNote]] = {}
-    for row in invoice_rows.list_missing():
-        if row.order_id.hex > after:
+    for row in invoice_rows.list_missing_of_order(order_id) if order_id else invoice_rows.list_missing():
+        if row.order_id.hex > after and not row.waived_at:
             by_order.setdefault(row.order_id, []).append(row)
     order_ids = sorted(by_order)[:limit]
-    found = parallel.read_each(lambda order_id: select_missing(order_id, by_order[order_id]), order_ids)
+    found = parallel.read_each(lambda key: select_missing(key, by_order[key]), order_ids)
     refunds = [one for _, of_order in found for one in of_order if _is_allowed(one)]
     return paging.Page(refunds, paging.encode_cursor(order_ids[-1].hex) if len(by_order) > limit else None)
 
 
 def _is_allowed(refund: Refund) -> bool:
     return locations.is_allowed(refund.order.location) or locations.is_allowed(refund.booking.figures.location)
+
+
+# Waivers
+
+
+def waive(order: Order, entry: int) -> None:
+    """Do without the missing credit note of a refund, and list that as a change. Idempotent.
+
+    Raises `RequestInvalid` if the refund lacks none, `OperationNotAllowed`, and `UpgradeUnfinished`.
+    """
+    upgrades.require_finished("Doing without a credit note")
+    locations.require_allowed(order.location)
+    refund = next((one for one in list_uncredited(order) if one.entry == entry), None)
+    if refund is None:
+        if entry in read_waivers(order.head.order_id):
+            return
+        raise field_error("entry", "must be a refund of invoiced goods that lacks its credit note")
+    at = clocks.now()
+    listed = change_log.describe_order(order, at, CREDIT_NOTE_WAIVED, callers.caller_name(), amount=refund.total)
+    outcomes.locate(invoices.url_of_order(refund.order_id))
+    change_plans.make(listed, partial(_store_waiver, refund, at))
+
+
+def _store_waiver(refund: Refund, at: datetime) -> bool:
+    invoice_rows.add_missing(refund.order_id, refund.entry, at, waived_at=at)
+    return True
+
+
+def read_waivers(order_id: UUID) -> dict[int, datetime]:
+    """Return when the credit notes of an order were waived, by the first entry of their refunds."""
+    return {row.entry: row.waived_at for row in invoice_rows.list_missing_of_order(order_id) if row.waived_at}

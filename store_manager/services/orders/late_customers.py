@@ -12,6 +12,7 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
+from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, field_error
@@ -27,9 +28,10 @@ from store_manager.services.indexes import change_log, change_plans, group_savin
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import invoices, lifecycle, settling, unused_addresses
 from store_manager.services.shop import shop
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
     from datetime import datetime
     from uuid import UUID
 
@@ -185,6 +187,18 @@ def _keep_invoice_out(order: Order) -> None:
             "and then cancel it with POST /invoices/{number}/cancellation."
         )
         raise OrderStateConflict(message, order_status=order.head.status)
+
+
+def select_invoiced(order_ids: Iterable[UUID]) -> set[UUID]:
+    """Return those of these orders that keep their customer, because an invoice stands or was begun.
+
+    Orders that never had an invoice cost one statement together.
+    """
+    marks = list(parallel.read_each(invoice_rows.find_mark, invoice_rows.list_pins_of_orders(order_ids)))
+    latest = {(pin.order_id, mark.entry): mark for pin, mark in marks if mark}
+    standing = {order_id for (order_id, _), mark in latest.items() if not mark.is_cancellation}
+    unissued = {pin.order_id for pin, mark in marks if not mark}
+    return standing | set(filter(invoices.is_begun, unissued - standing))
 
 
 def _get_active(user_id: UUID) -> User:

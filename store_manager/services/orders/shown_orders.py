@@ -1,6 +1,6 @@
-"""Orders as callers see them: with whether they wait for goods, and with their customers' names.
+"""Orders as callers see them: with whether they wait for goods, their customers' names, and their allowed actions.
 
-No order stores these two. They are read for each response, so a delivery or an erasure shows at once.
+No order stores these. They are read for each response, so a delivery, an erasure or an invoice shows at once.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from store_manager.models.order_money import Entry
 from store_manager.models.orders import Order
 from store_manager.money import ZERO
 from store_manager.services.money import excess
-from store_manager.services.orders import waiting
+from store_manager.services.orders import allowed_actions, late_customers, waiting
 from store_manager.services.orders.sales import Sale
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 
 MAX_READ_S = 2.0
-"""How long the response with a single order waits for the stocks, and for the name."""
+"""How long the response with a single order waits for each of the stocks, the name and the invoice."""
 
 log = structlog.get_logger(__name__)
 
@@ -42,6 +42,13 @@ class ShownOrder(Order):
 
     is_waiting: bool | None
     customer_name: str | None
+    is_invoiced: bool = False
+    """Read only where the actions depend on it."""
+
+    @property
+    def actions(self) -> list[allowed_actions.OrderAction]:
+        """What may be done with it now."""
+        return allowed_actions.list_allowed(self, is_invoiced=self.is_invoiced)
 
     # It never changes, and its fields read these two some forty times.
 
@@ -76,7 +83,11 @@ def list_entries(order: Order) -> list[ShownEntry]:
 def show_all(orders: Sequence[Order], *, with_names: bool) -> list[ShownOrder]:
     """Return the orders of a page, for which one statement reads all names. Raises `DatabaseUnavailable`."""
     names = _read_names(orders) if with_names else {}
-    return [ShownOrder(order.lines, order.is_waiting, names.get(order.head.user_id)) for order in waiting.mark(orders)]
+    invoiced = _read_invoiced(orders)
+    return [
+        ShownOrder(order.lines, order.is_waiting, names.get(order.head.user_id), order.head.order_id in invoiced)
+        for order in waiting.mark(orders)
+    ]
 
 
 def show(order: Order, *, with_name: bool) -> ShownOrder:
@@ -85,9 +96,15 @@ def show(order: Order, *, with_name: bool) -> ShownOrder:
     names = _try_reading(partial(_read_names, [order])) if with_name else None
     is_waiting = marked[0].is_waiting if marked else None
     name = names.get(order.head.user_id) if names else None
-    if isinstance(order, Sale):
+    if isinstance(order, Sale):  # it was made just now, so it has no invoice
         return ShownSale(order.lines, order.receipt_number, is_waiting, name)
-    return ShownOrder(order.lines, is_waiting, name)
+    is_invoiced = bool(_try_reading(partial(_read_invoiced, [order])))
+    return ShownOrder(order.lines, is_waiting, name, is_invoiced)
+
+
+def _read_invoiced(orders: Sequence[Order]) -> set[UUID]:
+    order_ids = [order.head.order_id for order in orders if allowed_actions.depends_on_invoice(order)]
+    return late_customers.select_invoiced(order_ids)
 
 
 def _read_names(orders: Sequence[Order]) -> dict[UUID, str]:

@@ -20,6 +20,7 @@ from store_manager.dao import staff as staff_rows
 from store_manager.models.changes import (
     ACCESS_KEY,
     CREATED,
+    CREDIT_NOTE_WAIVED,
     LOCATION,
     ORDER,
     PRODUCT,
@@ -40,6 +41,7 @@ from store_manager.services.customers.users import USERS
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import change_plans
 from store_manager.services.money.shifts import add_recounts_to_journal
+from store_manager.services.orders import credit_notes
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
@@ -94,6 +96,8 @@ def _is_in_key(plan: PlannedChange) -> bool:
 
 
 def _is_in_order(plan: PlannedChange) -> bool:
+    if plan.action == CREDIT_NOTE_WAIVED:
+        return plan.change.at in credit_notes.read_waivers(plan.key).values()
     order = order_rows.find(plan.key, serial=True)
     return order is not None and order.head.edit_id == plan.plan_id
 

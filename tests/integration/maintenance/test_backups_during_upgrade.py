@@ -23,7 +23,7 @@ WAITING = {
     "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version"},
     "type:entry_link": {"entry", "purpose", "order_id", "is_late"},
     "gift_cards": {"counterpart_id", "paid_order_ids"},
-    "missing_credit_notes": {"scope", "order_id", "entry", "listed_at"},
+    "missing_credit_notes": {"scope", "order_id", "entry", "listed_at", "waived_at"},
     "type:invoice_line": {"destination"},
     "type:destination": {"name", "street", "postcode", "city", "province", "country", "printed"},
     **{model.__table_name__: set(model.columns_except()) for model in (MonthClosing, ClosedStock, ClosedMoney)},

@@ -12,7 +12,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck, MissingCreditNoteCheck
-from store_manager.services.orders import credit_notes, fulfilments, single_invoices
+from store_manager.services.orders import credit_notes, fulfilments, lifecycle, single_invoices
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.recovery import recovery
 from store_manager.services.shop import regions
@@ -127,6 +127,62 @@ def test_a_refund_stands_without_its_credit_note_and_is_listed_until_that_is_iss
     api.call("PATCH", "/shop", **SELLER)
     api.on(sale, "invoices", entry=2, status=201)
     assert (credited(api, sale), missing(api, sale), audit(sale)) == (["12.00"], [], [])
+
+
+def lose_credit_notes(sale, item, count=1):
+    with failing_credit_notes():
+        for _ in range(count):
+            take_back(sale, item)
+
+
+def waive(api, sale, entry, status=204):
+    return api.request("POST", f"/orders/{sale['order_id']}/credit-note-waivers", {"entry": entry}, status=status).json
+
+
+def logged_waivers(api, sale):
+    changes = api.get(f"/changes?id={sale['order_id']}")["changes"]
+    return [pick(each, "label amount") for each in changes if each["action"] == "CREDIT_NOTE_WAIVED"]
+
+
+def test_a_waived_credit_note_is_logged_once_and_is_neither_listed_nor_issued_by_itself(api, item, sale):
+    lose_credit_notes(sale, item, 2)
+    for _ in range(2):
+        waive(api, sale, 2)
+    assert (audit(sale, repair=True), missing(api, sale)) == ([], [(3, "12.00")])
+    assert logged_waivers(api, sale) == [(sale["number"], "12.00")]
+    api.on(sale, "invoices", status=200)
+    assert [each["entry"] for each in documents_of(api, sale)] == [1, 3]
+    assert api.get(f"{MISSING}?order_id={sale['order_id']}")["refunds"] == []
+    assert api.on(sale, "invoices", entry=2, status=201)["total"] == "12.00"
+
+
+def test_a_waiver_ends_with_its_invoice(api, item, sale):
+    lose_credit_notes(sale, item)
+    waive(api, sale, 2)
+    api.call("POST", f"/invoices/{documents_of(api, sale)[0]['number']}/cancellation")
+    right = api.on(sale, "invoices", buyer=BUYER)
+    assert pick(documents_of(api, sale)[-1], "entry corrects") == (2, right["number"])
+
+
+def test_only_a_missing_credit_note_can_be_waived_and_only_after_the_upgrade(api, item, sale):
+    take_back(sale, item)
+    lose_credit_notes(sale, item)
+    for entry in (1, 2, 4):
+        assert waive(api, sale, entry, status=400)["errors"][0]["param"] == "entry"
+    with unfinished_upgrade():
+        assert waive(api, sale, 3, status=409)["code"] == "UPGRADE_UNFINISHED"
+    assert (missing(api, sale), logged_waivers(api, sale)) == ([(3, "12.00")], [])
+
+
+def test_a_waiver_is_logged_just_if_it_was_stored_wherever_its_server_dies(api, item, database):
+    sales = [sell_and_invoice(api, item) for _ in range(6)]
+    for each in sales:
+        lose_credit_notes(each, item)
+    orders = (lifecycle.get(UUID(each["order_id"])) for each in sales)
+    died = crash_at_each_write(database, (partial(credit_notes.waive, order, 2) for order in orders))
+    recover()
+    outcomes = {(len(missing(api, each)), len(logged_waivers(api, each))) for each in sales[:died]}
+    assert outcomes == {(1, 0), (0, 1)}
 
 
 def test_the_missing_ones_come_in_pages(api, item):

@@ -2,7 +2,7 @@
 
 import re
 from dataclasses import replace
-from datetime import date, timedelta
+from datetime import UTC, date, timedelta
 from decimal import Decimal
 from pathlib import Path
 from uuid import UUID, uuid4
@@ -10,12 +10,16 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.app import create_app
+from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.database.sessions import PreparingSession
 from store_manager.errors import DatabaseUnavailable
+from store_manager.services.orders import single_invoices
+from tests.support.crashes import crash_in
 from tests.support.mocked_services import ID
+from tests.support.shop.invoices import BUYER, invoicing_shop
 from tests.support.shop.owners import sign_in
 from tests.support.shop.sale_items import new_item, one
 from tests.support.shop.tills import pick
@@ -153,11 +157,32 @@ def test_a_cached_order_is_sent_again_once_its_goods_or_its_customers_name_have_
     assert api.request("GET", url, status=200, If_None_Match=tag).json["customer_name"] is None
 
 
-def test_only_a_closed_order_without_a_customer_gets_304(api):
-    orders = (api.sell(new_item()), api.sell(new_item(), user_id=new_customer(api)), api.place(new_item()))
-    for order, status in zip(orders, (304, 200, 200), strict=True):
+def test_only_a_closed_order_that_neither_has_nor_can_get_a_customer_gets_304(api):
+    cancelled = [api.on(api.place(new_item(), **more), verb="DELETE") for more in ({}, {"user_id": new_customer(api)})]
+    orders = (*cancelled, api.sell(new_item()), api.place(new_item()))
+    for order, status in zip(orders, (304, 200, 200, 200), strict=True):
         url = f"/orders/{order['order_id']}"
         api.request("GET", url, status=status, If_None_Match=api.request("GET", url).headers["ETag"])
+
+
+def test_a_sale_lists_no_change_of_its_customer_while_its_invoice_is_begun_or_stands(api):
+    def check(sale, status):
+        listed = api.get(f"/orders?ids={sale['order_id']},{other['order_id']}")["orders"]
+        allowed = {one["order_id"] for one in listed if "SET_CUSTOMER" in one["actions"]}
+        assert allowed == set(ids(other, sale) if status == 200 else ids(other))
+        assert read(api, sale) in listed
+        replaces = {"replaces": sale["user_id"]}
+        api.on(sale, "customer", "PUT", user_id=new_customer(api), **replaces, status=status)
+
+    with invoicing_shop():
+        sale, other = api.sell(new_item(), user_id=new_customer(api, **BUYER)), api.sell(new_item())
+        with crash_in(invoice_rows, "insert"):
+            single_invoices.issue(UUID(sale["order_id"]), UTC)
+        check(sale, 409)
+        invoice = api.on(sale, "invoices")
+        check(sale, 409)
+        api.post(f"/invoices/{invoice['number']}/cancellation")
+        check(sale, 200)
 
 
 def test_an_erased_name_is_in_no_list_and_no_repeated_response(api):
@@ -186,7 +211,7 @@ def test_a_role_that_may_not_list_customers_sees_no_name(api, settings, database
         )
 
 
-def test_a_page_reads_its_names_by_one_statement_and_stocks_only_for_open_orders(api, monkeypatch):
+def test_a_page_reads_its_names_and_invoices_by_one_statement_each_and_stocks_only_for_open_orders(api, monkeypatch):
     item = new_item()
     sales = [api.sell(item, user_id=new_customer(api, name)) for name in ("Ada", "Bo", "Cy")]
     order = api.place(item)
@@ -199,7 +224,8 @@ def test_a_page_reads_its_names_by_one_statement_and_stocks_only_for_open_orders
 
     monkeypatch.setattr(PreparingSession, "execute", note_table)
     page = api.get(f"/orders?ids={','.join(ids(*sales))}")
-    assert ([order["customer_name"] for order in page["orders"]], tables) == (["Ada", "Bo", "Cy"], ["orders", "users"])
+    assert [order["customer_name"] for order in page["orders"]] == ["Ada", "Bo", "Cy"]
+    assert tables == ["orders", "users", "invoice_pins"]
     tables.clear()
     assert (find(api, f"ids={order['order_id']}&waiting=false"), tables) == (ids(order), ["orders", "stocks"])
 

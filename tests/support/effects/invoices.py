@@ -109,8 +109,19 @@ def refund(shop, order_id):
 def list_missing_credit_notes(shop):
     with failing_credit_notes():
         for _ in range(2):
-            refund(shop, invoice(shop)["order_id"])
-    return shop.pages("/invoices/reports/missing-credit-notes", {})
+            order_id = invoice(shop)["order_id"]
+            refund(shop, order_id)
+    return shop.pages("/invoices/reports/missing-credit-notes", {"?order_id": order_id})
+
+
+@case("waive_credit_note")
+def waive_credit_note(shop):
+    order_id = invoice(shop)["order_id"]
+    with failing_credit_notes():
+        for _ in range(2):
+            refund(shop, order_id)
+    read = f"/invoices/reports/missing-credit-notes?order_id={order_id}"
+    return Call(f"/orders/{order_id}/credit-note-waivers", {"entry": 2}, {"entry": 3}, read=read)
 
 
 @case("list_invoices")

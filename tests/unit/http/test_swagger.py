@@ -152,6 +152,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /invoices/{number}.xml", "POST /invoices/{number}/mails", "POST /invoices/{number}/cancellation"),
         *("GET /users/{user_id}/account/uninvoiced-sales", "POST /users/{user_id}/account/invoices"),
         *("GET /users/reports/uninvoiced-sales", "GET /invoices/reports/missing-credit-notes"),
+        "POST /orders/{order_id}/credit-note-waivers",
         *(f"{method} /shop/logo" for method in ("GET", "PUT", "DELETE")),
         *("POST /orders/quote.html", "POST /orders/quote/mails"),
         *("POST /quotes", "GET /quotes", "GET /quotes/{quote_id}", "GET /quotes/{quote_id}/quote.html"),
@@ -345,7 +346,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
         safe_to_repeat = ("/gift-cards", "/lookup", "/closing", "/quote", "/preview", "/restoration", "/review")
-        if name.endswith(safe_to_repeat):
+        if name.endswith((*safe_to_repeat, "/credit-note-waivers")):
             continue
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue

@@ -139,9 +139,13 @@ export function InvoiceButtons({ invoice, lang, cancel, hasPrint = true }) {
   );
 }
 
-/** Opens the invoices of an order. @param {{ orderId: string }} props */
-export function InvoiceButton({ orderId }) {
+/** Opens the invoices of an order, which may then allow other actions. @param {{ orderId: string, onClosed?: () => unknown }} props */
+export function InvoiceButton({ orderId, onClosed }) {
   const [isOpen, setOpen] = useState(false);
+  function onClose() {
+    setOpen(false);
+    onClosed?.();
+  }
   return [
     usesInvoices() &&
       may("list_invoices") &&
@@ -150,7 +154,7 @@ export function InvoiceButton({ orderId }) {
         { type: "button", class: "quiet", "aria-label": t("of_sale"), onClick: () => setOpen(true) },
         t("invoice"),
       ),
-    isOpen && h(InvoiceDialog, { order_id: orderId, onClose: () => setOpen(false) }),
+    isOpen && h(InvoiceDialog, { order_id: orderId, onClose }),
   ];
 }
 
@@ -183,6 +187,27 @@ export function CreditNoteButton({ orderId: order_id, entry }) {
   return number
     ? h(Action, { class: "quiet", run: () => printInvoice(number) }, t("print_credit_note"))
     : data && h("p", null, t("credit_note_missing"));
+}
+
+/** Lets an owner take an order's missing credit notes off Home. @param {{ order_id: string }} props */
+function Waivers({ order_id }) {
+  const load = useLoad(
+    () => call("GET", "/invoices/reports/missing-credit-notes", { query: { order_id } }),
+    [order_id],
+  );
+  /** @param {Schema<"MissingCreditNote">} refund */
+  async function waive({ entry, total }) {
+    const title = t("waive_question", { amount: money(total) });
+    if (await confirm({ title, text: t("waive_text"), action: t("waive"), isDanger: true })) {
+      await call("POST", "/orders/{order_id}/credit-note-waivers", { path: { order_id }, body: { entry } });
+      await load.reload();
+    }
+  }
+  return loaded(load, ({ refunds }) =>
+    refunds.map((one) =>
+      h(Action, { key: one.entry, class: "quiet", run: () => waive(one) }, t("waive_refund", { number: one.entry })),
+    ),
+  );
 }
 
 /** Return the labels of what an invoice of this order needs, and the shop's settings lack. @param {Order} order */
@@ -269,6 +294,7 @@ function InvoiceDialog({ order_id, onClose }) {
           open.map(({ number }) =>
             h(Action, { key: number, run: () => issue({ entry: number }) }, t("issue_credit_note", { number })),
           ),
+        open.length > 0 && may("waive_credit_note") && h(Waivers, { key: `waivers ${open.length}`, order_id }),
         h(Select, { label: t("print_language"), value: lang, options, onChange: (one) => language.set({ lang: one }) }),
         h("div", { class: "buttons" }, h("button", { type: "button", onClick: onClose }, t("done"))),
       );

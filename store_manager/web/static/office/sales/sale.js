@@ -50,7 +50,7 @@ export function Sale({ id }) {
         figures: figuresOf(order),
       },
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
-      columns(h(OrderDetails, { order, view: "sales" }), [
+      columns(h(OrderDetails, { order, view: "sales", reload: load.reload }), [
         h(Buyer, { order }),
         h(OrderAddress, { order, onChanged: load.reload }),
         h(Details, { order }),

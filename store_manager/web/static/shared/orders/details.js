@@ -36,12 +36,12 @@ export function taxName({ code, percent }) {
 export const collected = ({ kind, amount, rounding }) =>
   (unitsOf(amount) + unitsOf(rounding)) * (kind === "REFUND" ? -1n : 1n);
 
-/** One column of cards. `view` is the one that shows orders on this page. @param {{ order: Order, view: string }} props */
-export function OrderDetails({ order, view }) {
+/** One column of cards. `view` is the one that shows orders on this page. @param {{ order: Order, view: string, reload: () => unknown }} props */
+export function OrderDetails({ order, view, reload }) {
   return [
     h(SwapLinks, { order, view }),
     order.lines.length > 0 && h(OrderGoods, { order }),
-    order.entries.length > 0 && h(Entries, { key: order.order_id, order }),
+    order.entries.length > 0 && h(Entries, { key: order.order_id, order, reload }),
     drawHistory(order),
   ];
 }
@@ -156,8 +156,8 @@ function nameEntry(entry) {
   return parts.filter(Boolean).join(" · ");
 }
 
-/** @param {{ order: Order }} props */
-function Entries({ order }) {
+/** @param {{ order: Order, reload: () => unknown }} props */
+function Entries({ order, reload }) {
   const { order_id, entries, currency } = order;
   const isSold =
     order.history.some(({ status }) => status === "PAID" || status === "FULFILLED") && order.lines.length > 0;
@@ -236,7 +236,7 @@ function Entries({ order }) {
           "div",
           { class: "card-actions" },
           h(GiftReceipt, { orderId: order_id }),
-          h(InvoiceButton, { orderId: order_id }),
+          h(InvoiceButton, { orderId: order_id, onClosed: reload }),
         ),
     ],
   );

@@ -191,7 +191,7 @@ export function OrderPage({ till, id, deposit }) {
       h(
         Panes,
         { next: nextPane, rest: [h(OrderAddress, { order, onChanged: load.reload }), h(OrderCards, { till, order })] },
-        h(OrderDetails, { order, view: "orders" }),
+        h(OrderDetails, { order, view: "orders", reload: load.reload }),
       ),
       step &&
         h(
