@@ -51,7 +51,7 @@ SENTENCES = {
     "read_lowered": "A read has used a single copy of the data.",
     "recovery_failed": "The recovery of interrupted changes has failed.",
     "recovery_put_off": "The recovery of interrupted changes is put off.",
-    "renaming_put_off": "The renaming of a supplier is put off.",
+    "renaming_put_off": "A renaming is put off.",
     "request": "{method} {route} was answered with {status} in {duration_ms} ms.",
     "request_failed": "A request has failed because of an error in the store.",
     "reservation_not_held": "The units of an order were no longer reserved.",

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from uuid import UUID
+
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
@@ -12,6 +14,9 @@ SKU, BARCODE, EMAIL, KEY = "sku", "barcode", "email", "key"
 
 VARIANT, SCALE_CODE = "variant", "scale_code"
 """More kinds of claims: a product's options within its family, and the beginning of its scale labels."""
+
+KITS = UUID(int=1)
+"""The holder of the codes that a kit has, or had. The shop's settings tell whether such a claim is live."""
 
 
 class ResourceState(TextEnum):

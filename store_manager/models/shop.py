@@ -14,6 +14,9 @@ from store_manager.models.parties import detail
 EACH, GROUP, SPEND, TIERS = "each", "group", "spend", "tiers"
 """The kinds of promotions."""
 
+CATEGORY, CUSTOMER_GROUP = "category", "customer_group"
+"""What can be renamed."""
+
 
 class PromotionPart(UserType):
     """How many pieces a group needs of some goods. A part that names no goods takes any."""
@@ -111,6 +114,18 @@ class PaymentMethod(UserType):
     name = columns.Text()
 
 
+class NameChange(UserType):
+    """The renaming of a category or a customer group. It runs until `ended_at`. Without a `name`, it dissolves."""
+
+    subject = columns.Text()
+    former = columns.Text()
+    name = columns.Text()
+    ended_at = columns.DateTime()
+    request_id = columns.UUID()
+    """Follows from the idempotency key of the request that began it, if that had one."""
+    request_digest = columns.Text()
+
+
 class ShopVersion(StoreModel):
     """One version of the shop's settings. Serves: read the newest version, or the version that an order used.
 
@@ -155,6 +170,8 @@ class ShopVersion(StoreModel):
     iban = columns.Text()
     logo_id = columns.UUID()
     """The row of `product_photos`."""
+    renamings = columns.List(columns.UserDefinedType(NameChange))
+    """The latest ones, in the order in which they began."""
     currency = columns.Text()
     currency_stage = columns.Text()
 

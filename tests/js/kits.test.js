@@ -101,6 +101,8 @@ test("a barcode, a name and a tile find a kit without the server, and a product 
   const kits = { all, onSale: [all[0]] };
   const catalogue = new Catalogue(undefined, undefined, () => kits);
   catalogue.update([TEA]);
+  assert.deepEqual(catalogue.kits, [], "a kit lacks a part");
+  catalogue.update([MUG]);
   function found(text) {
     const { pick } = interpret({ catalogue, places: 2, hasAllProducts: true }, [text]);
     return [pick.product.name, pick.quantity];
@@ -116,11 +118,18 @@ test("a barcode, a name and a tile find a kit without the server, and a product 
     shelf.tilesOf("Kits").map((tile) => tile.name),
     ["Hamper"],
   );
-  assert.deepEqual(catalogue.products, [TEA], "the copy on disk has no kit");
+  assert.deepEqual(
+    catalogue.products.map((one) => one.name),
+    ["Tea", "Mug"],
+    "the copy on disk has no kit",
+  );
   catalogue.update([{ ...MUG, former_skus: [HAMPER.barcode] }]);
   assert.deepEqual(found(HAMPER.barcode), ["Hamper", 1]);
   catalogue.update([{ ...MUG, barcode: HAMPER.barcode }]);
   assert.deepEqual(found(HAMPER.barcode), ["Mug", 1]);
+  catalogue.update([], [TEA.product_id]);
+  shelf.update(true);
+  assert.deepEqual(shelf.tilesOf("Kits")[0].products, [], "a kit ends with its part, and no tile moves");
 });
 
 test("the back office adds up the parts at each location, and counts whole kits", () => {

@@ -95,6 +95,24 @@ test("the promotions of a restored store replace the known ones, even if it has 
   assert.ok(!copy.isOutdated);
 });
 
+test("a till takes the new name of a category into its promotions only once its products have it", async (t) => {
+  t.mock.method(globalThis, "fetch", async () => Response.json({ operations: ["list_promotions"] }));
+  await loadSession();
+  const answer = (name) => ({ promotions: [promotion({ categories: [name] })], shop_version: name.length });
+  const table = { get: async () => JSON.stringify(answer("Tea")), update: async () => {} };
+  const connection = { isOnline: true, read: async () => ({ result: answer("Infusions") }) };
+  let reachesProducts = false;
+  const copy = new PromotionsCopy(table, connection, async () => {
+    connection.isOnline = reachesProducts;
+  });
+  await copy.open();
+  await copy.read();
+  assert.deepEqual(copy.all[0].categories, ["Tea"]);
+  reachesProducts = true;
+  await copy.read();
+  assert.deepEqual(copy.all[0].categories, ["Infusions"]);
+});
+
 test("points are earned by a customer, without taxes, gift cards and the share that points pay", () => {
   const earned = (basket, paid = []) => pointsEarned(basket, priceBasket(basket, shopWith(promotion()), NOW), paid, 2);
   const known = { ...BASKET, customer: { user_id: "u", name: "Zoé" } };

@@ -174,7 +174,12 @@ PRODUCT_BATCH = input_of(
 )
 PRICE_BATCH = input_of(
     "Price",
-    {**PRODUCT_NAMES, "price": _PRICE, **EXPECTED_FIELD},
+    {
+        **PRODUCT_NAMES,
+        "price": _PRICE,
+        **EXPECTED_FIELD,
+        "location": LocationField("Whose price it is; by default `main`. A branch without its own follows `main`"),
+    },
     example={"sku": "MOUSE-7", "price": "24.99"},
     others={
         "category": given_field(Product.column("category"), required=False),
@@ -187,6 +192,7 @@ PRICE_BATCH = input_of(
             description="The `next` value of the previous request for the same category",
             limits={"minLength": 1, "maxLength": 500},
         ),
+        "location": LocationField("With `category`: the location whose prices change; by default all"),
     },
 )
 ADJUSTMENT_BATCH = input_of(

@@ -16,7 +16,7 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.dao import users as user_rows
 from store_manager.dao import write_times as write_time_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
-from store_manager.models.claims import SKU, Claim, ResourceState
+from store_manager.models.claims import KITS, SKU, Claim, ResourceState
 from store_manager.models.products import Product
 from store_manager.models.users import User
 from store_manager.services.catalogue import products
@@ -232,9 +232,9 @@ class ClaimCheck(Check[Claim, tuple[str, str]]):
         return scanned_rows.scan_claims()
 
     def select_suspects(self, items: list[Claim]) -> Iterator[tuple[str, str]]:
-        """Return the claims whose holder neither has nor wants the value."""
+        """Return the claims whose holder neither has nor wants the value. Those of kits stay for good."""
         for kind, holders in HOLDERS.items():
-            of_kind = [claim for claim in items if claim.kind == kind]
+            of_kind = [claim for claim in items if claim.kind == kind and claim.holder_id != KITS]
             found = holders.find_many(claim.holder_id for claim in of_kind if claim.holder_id is not None)
             for claim in of_kind:
                 holder = found.get(claim.holder_id)
@@ -248,7 +248,8 @@ class ClaimCheck(Check[Claim, tuple[str, str]]):
     def _judge(self, claim: Claim) -> list[Finding]:
         holders = HOLDERS[claim.kind]
         holder = holders.find(claim.holder_id)
-        if holder is not None and holders.resource.wants(holder, ClaimKey(claim.kind, claim.value)):
+        is_wanted = holder is not None and holders.resource.wants(holder, ClaimKey(claim.kind, claim.value))
+        if is_wanted or claim.holder_id == KITS:
             return []
         changed_at = None if holder is None else holders.resource.indexed.find_change_time(claim.holder_id)
         return [

@@ -55,6 +55,8 @@ class Line:
     was_tried: bool = False
     was_previewed: bool = False
     expected: dict[str, Any] | None = None
+    repriced_at: list[str] = field(default_factory=list)
+    """Of a preview: the locations at which the line would change a price."""
     product: Product | None = field(default=None, compare=False, repr=False)
     """The product on sale, if this call has planned the line."""
     item_products: list[Product] = field(default_factory=list, compare=False, repr=False)

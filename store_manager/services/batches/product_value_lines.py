@@ -9,15 +9,16 @@ from typing import TYPE_CHECKING, Any
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.batches import LineOutcome
 from store_manager.models.exposure import exposure_of
+from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.services.batches import resources, waves
 from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
 from store_manager.services.batches.lines import VALUES
 from store_manager.services.catalogue.products import PRODUCTS, prepare_change
-from store_manager.services.shop import locations
+from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterable, Mapping
     from decimal import Decimal
 
     from store_manager.services.batches.lines import Line
@@ -83,10 +84,19 @@ class _GivenPrices:
 class PriceKind(ProductValuesKind):
     """New prices."""
 
+    def locations_of(self, line: Line) -> Iterable[str]:
+        """Return the branch whose own price a line sets."""
+        return () if line.location == MAIN else (line.location,)
+
     def compare(self, line: Line, product: Product) -> None:
         """Note whether the prices differ. Raises `OperationNotAllowed`."""
-        locations.require_everywhere()
         prices = _GivenPrices.of(line.given)
+        if line.location != MAIN:
+            is_same = prices.price == product.at(line.location).price
+            own = {} if is_same else {"prices": (product.prices or {}) | {line.location: prices.price}}
+            resources.compare_values(PRODUCTS, line, product, own)
+            return
+        locations.require_everywhere()
         resources.compare_values(PRODUCTS, line, product, prices.by_column)
         end_open_price(line, product, prices.price)
 
@@ -96,6 +106,21 @@ class PriceKind(ProductValuesKind):
         if max([prices.price, *prices.by_location.values()]) > MAX_PRICE:
             problem = FieldError("price", f"must be at most {MAX_PRICE}")
             line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
+
+
+def list_repriced(line: Line) -> list[str]:
+    """Return the open locations at which a previewed line would change a price or a sale price."""
+    prices = {name: value for name, value in (line.after or {}).items() if name in ("price", "prices", "sale_price")}
+    if line.product is None or line.outcome != LineOutcome.CHANGED or not prices:
+        return []
+    before, after = line.product, line.product.replace(**prices)
+    codes = [one.location for one in shop.remembered().all_locations if not one.closed]
+    return [code for code in codes if _list_prices(before.at(code)) != _list_prices(after.at(code))]
+
+
+def _list_prices(product: Product) -> tuple[Decimal, Decimal]:
+    """Return the regular price, and the price during a sale."""
+    return product.price, product.price if product.sale_price is None else min(product.price, product.sale_price)
 
 
 def prepare_values(line: Line) -> None:

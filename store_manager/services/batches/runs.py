@@ -63,7 +63,7 @@ from store_manager.services.batches.kinds import Batch, Kind, RoutedKind
 from store_manager.services.batches.lines import Line, Problem
 from store_manager.services.batches.previews import EXPECTED
 from store_manager.services.batches.product_lines import ProductKind
-from store_manager.services.batches.product_value_lines import PriceKind
+from store_manager.services.batches.product_value_lines import PriceKind, list_repriced
 from store_manager.services.batches.purchase_lines import ArrivalKind, PurchaseKind
 from store_manager.services.batches.records import scopes_of
 from store_manager.services.batches.retirement_lines import RetirementKind, is_retirement
@@ -165,6 +165,7 @@ def reprice(
     category: str,
     percent: Decimal,
     *,
+    location: str | None = None,
     cursor: str | None = None,
     reference: str | None = None,
     note: str | None = None,
@@ -174,9 +175,10 @@ def reprice(
     """Change the prices of a category by so many per cent, rounded half up; return and raise as `run`.
 
     One call changes up to `MAX_LINES` products. `head.next_cursor` is the `cursor` of the next call, which needs a key
-    of its own; None after the last one.
+    of its own; None after the last one. Without a `location`, the prices of all locations change.
     """
-    digest = _digest_of(reference, note, category, percent, cursor)
+    digest = _digest_of(reference, note, category, percent, cursor, *filter(None, [location]))
+    location = location and locations.resolve_allowed(location, "location")
     head = BatchLine(kind=PRICES, reference=reference, note=note, request_digest=digest)
     with context.deadline(LEASE_S):
         recorded = [] if preview else _find_first_call(head, key)
@@ -184,13 +186,16 @@ def reprice(
             return _carry_out(records.read(recorded), key)
         page = categories.find_page(category, limit=MAX_LINES, cursor=cursor)
         head.next_cursor = page.next
-        lines = [_reprice(product, percent) for product in page.items]
+        lines = [_reprice(product, percent, location) for product in page.items]
         batch = Batch(head, _lines_of(lines))
         return _preview(batch) if preview or not lines else _carry_out(batch, key)
 
 
-def _reprice(product: Product, percent: Decimal) -> dict[str, Any]:
-    """Return the line that changes the price of a product, and those that its locations have of their own."""
+def _reprice(product: Product, percent: Decimal, location: str | None) -> dict[str, Any]:
+    """Return the line that changes the price of a product at a location, or else all of its prices."""
+    if location:
+        price = _add_percent(product.at(location).price, percent, product.currency)
+        return {"product_id": product.product_id, "price": price, "location": location}
     line = {"product_id": product.product_id, "price": _add_percent(product.price, percent, product.currency)}
     own = {code: _add_percent(price, percent, product.currency) for code, price in (product.prices or {}).items()}
     return line | {"prices": own} if own else line
@@ -228,6 +233,8 @@ def _preview(batch: Batch) -> Batch:
     kind.plan(batch.lines)
     kind.preview([line for line in batch.lines if line.problem is None])
     _refuse_problems(batch.lines)
+    for line in batch.lines:
+        line.repriced_at = list_repriced(line)
     return batch
 
 

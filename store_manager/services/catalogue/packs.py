@@ -12,7 +12,7 @@ from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import FieldError
 from store_manager.models.claims import ResourceState
-from store_manager.services.shop import locations
+from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -49,7 +49,7 @@ def find_for_sale(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
 
     A pack has the tax class, the cost and the `tracked` of its base, and counts as retired with it.
     """
-    found: dict[UUID, Product] = product_rows.find_many(product_ids)
+    found = shop.name_categories(product_rows.find_many(product_ids))
     packs = [product for product in found.values() if product.pack_of]
     if missing := {pack.pack_of for pack in packs} - found.keys():
         found |= product_rows.find_many(missing)

@@ -24,7 +24,7 @@ from store_manager.errors import (
     SkuTaken,
     field_error,
 )
-from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, VARIANT, ResourceState
+from store_manager.models.claims import BARCODE, KITS, SCALE_CODE, SKU, VARIANT, ResourceState
 from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.products import Product
@@ -122,6 +122,16 @@ class _Products(UniqueResource[Product]):
     def requested_by(self, row: Product, /) -> list[ClaimKey]:
         """Return what an unfinished change of a product is claiming."""
         return [ClaimKey(*key) for key in row.requested_claims or ()]
+
+    def is_kept_elsewhere(self, key: ClaimKey, holder_id: UUID, /) -> bool:
+        """Tell whether a kit keeps a code."""
+        return holder_id == KITS and kits.keeps(key)
+
+    def text_taken_error(self, column: UniqueColumn, text: str, holder_id: UUID) -> Conflict:
+        """Return the error for a text that another product has, or that a kit has got at this moment."""
+        if holder_id == KITS:
+            return column.error(f"The {column.title} {text} belongs to a kit.", param=column.name)
+        return super().text_taken_error(column, text, holder_id)
 
     def check_change(self, row: Product, changes: dict[str, Any], /) -> None:
         """Raise `RequestInvalid` if the changed product would contradict itself."""
@@ -360,7 +370,9 @@ def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:
             return product
         if product is None or product.state != ResourceState.RETIRED:
             return get(product_id)
-        values = {**(changes or {}), "state": ResourceState.ACTIVE}
+        category = shop.read().category_of(product)  # it may have been renamed since
+        renamed = {} if category == product.category else {"category": category}
+        values = {**renamed, **(changes or {}), "state": ResourceState.ACTIVE}
         shop.require_known({"tax_class": product.tax_class} | values)
         kits.require_unused_codes(product.replace(**values), product)
         outcomes.locate(f"/products/{product_id}")

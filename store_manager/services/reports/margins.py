@@ -6,7 +6,7 @@ from collections import defaultdict
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from itertools import groupby
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING
 from uuid import UUID
 
@@ -21,6 +21,7 @@ from store_manager.services.indexes.sales_totals import Dimension, to_money, to_
 from store_manager.services.purchasing import transit
 from store_manager.services.reports.cost_of_sales import Costed, CostOfSales, Groups
 from store_manager.services.requests import long_reports
+from store_manager.services.shop import shop
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -121,8 +122,9 @@ def _by_origin(days: DayRange, by: str, costs: CostOfSales) -> Iterator[tuple[st
     for supplier_id, sold in delivered.items():
         yield supplier_id.hex, Margin(suppliers.get(supplier_id).name), sold
     names: dict[str, str | None] = {}
+    name_of = shop.current().category_of if by == "category" else attrgetter(by)
     for some in chunks.split(map(UUID, totals), PRODUCTS_AT_ONCE):
-        names |= {key.hex: getattr(product, by) for key, product in product_rows.find_many(some).items()}
+        names |= {key.hex: name_of(product) for key, product in product_rows.find_many(some).items()}
         long_reports.advance(0.5 + 0.5 * len(names) / len(totals))
     known = suppliers.find_named({name for name in names.values() if name}) if by == "supplier" else {}
     for key, sold in totals.items():

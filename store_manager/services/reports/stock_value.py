@@ -19,6 +19,7 @@ from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.holdings import Holding, Inventory
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
+from store_manager.services.shop import shop
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -94,9 +95,11 @@ def value_stock(scope: Scope, at: date | datetime | None, currency: str, cursor:
 
 def _add(groups: dict[str, CategoryValue], found: Iterable[Holding], currency: str) -> None:
     normalize_code = cache(normalization.normalize_code)
+    settings = shop.remembered()
     for one in found:
-        if (key := normalize_code(one.product.category or "")) not in groups:
-            groups[key] = CategoryValue(one.product.category)
+        category = settings.category_of(one.product)
+        if (key := normalize_code(category or "")) not in groups:
+            groups[key] = CategoryValue(category)
         groups[key].add(one, currency)
 
 

@@ -1,21 +1,22 @@
 """Kits: promotions with a barcode, whose parts are sold as ordinary lines and cost the kit's price together.
 
-A kit takes no claim for its barcode, because a claim belongs to a product. A collision is refused when either is
-saved. Two requests at the same moment can both pass, and then the product wins a scan.
+A code belongs to one product or one kit. This module refuses the second, and `catalogue.kit_barcodes` decides a race.
+In an older store both can have a code. The product then wins a scan, and the kit names that product.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import BarcodeTaken, FieldError, RequestInvalid
-from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, ResourceState
+from store_manager.models.claims import BARCODE, KITS, SCALE_CODE, SKU, ResourceState
 from store_manager.money import ZERO
 from store_manager.services.shop import shop
 from store_manager.services.text import barcodes, normalization, scale_labels
+from store_manager.services.unique_values.columns import ClaimKey
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -29,6 +30,16 @@ if TYPE_CHECKING:
     from store_manager.services.shop.values import Shop
 
 _DECIDING_THE_PRICE = ("price", "parts", "locations")
+
+
+class Trouble(NamedTuple):
+    """Whether a part of a kit is archived, and which product a scan of its barcode finds instead."""
+
+    lacks_part: bool = False
+    hidden_by: UUID | None = None
+
+
+NO_TROUBLE = Trouble()
 
 
 def find(settings: Shop, scan: str) -> Promotion | None:
@@ -50,8 +61,13 @@ def require_valid(kit: Promotion, former: Promotion | None, settings: Shop) -> N
         errors = list(_find_wrong_parts(kit, found)) or list(_find_wrong_price(kit, found, settings))
     if errors:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
-    if former is None or kit.barcode != former.barcode:
+    if has_new_barcode(kit, former):
         _require_free_barcode(kit, settings)
+
+
+def has_new_barcode(promotion: Promotion, former: Promotion | None) -> bool:
+    """Tell whether a new or changed promotion gets a barcode that it did not have."""
+    return bool(promotion.barcode) and (former is None or promotion.barcode != former.barcode)
 
 
 def _pieces_of(kit: Promotion) -> dict[UUID, int]:
@@ -102,19 +118,71 @@ def _require_free_barcode(kit: Promotion, settings: Shop) -> None:
     other = find(settings, kit.barcode)
     if other and other.promotion_id != kit.promotion_id:
         raise _taken_by_kit_error("barcode", other)
-    label = scale_labels.read(kit.barcode, settings.scale_label_layout)
-    meanings = {
-        BARCODE: barcodes.list_codes_of_scan(kit.barcode),
-        SKU: [normalization.normalize_code(kit.barcode)],
-        SCALE_CODE: [label.scale_code] if label else [],
+    if product := _find_holders([kit], settings).get(kit.promotion_id):
+        raise taken_by_product_error(kit.barcode, product)
+
+
+def taken_by_product_error(barcode: str, product: Product) -> BarcodeTaken:
+    """Return the error for a barcode that a kit can't have."""
+    return BarcodeTaken(f"A scan of {barcode} finds the product {product.sku}.", product_id=str(product.product_id))
+
+
+def list_meanings(barcode: str, settings: Shop) -> list[ClaimKey]:
+    """Return the claims by which a scan of a barcode would find a product."""
+    label = scale_labels.read(barcode, settings.scale_label_layout)
+    return [
+        *(ClaimKey(BARCODE, code) for code in barcodes.list_codes_of_scan(barcode)),
+        ClaimKey(SKU, normalization.normalize_code(barcode)),
+        *([ClaimKey(SCALE_CODE, label.scale_code)] if label else []),
+    ]
+
+
+def _find_holders(kits: Iterable[Promotion], settings: Shop) -> dict[UUID, Product]:
+    """Return the products on sale that a scan finds in place of these kits, by the id of the kit."""
+    meanings = [(kit.promotion_id, key) for kit in kits for key in list_meanings(kit.barcode, settings)]
+    holder_ids = {
+        ClaimKey(kind, value): claim.holder_id
+        for kind in {key.kind for _, key in meanings}
+        for value, claim in claim_rows.find_many(kind, [key.value for _, key in meanings if key.kind == kind]).items()
+        if claim.holder_id != KITS
     }
-    claims = [claim for kind, values in meanings.items() for claim in claim_rows.find_many(kind, values).values()]
-    holders = product_rows.find_many({claim.holder_id for claim in claims})
-    for claim in claims:
-        product = holders.get(claim.holder_id)
-        if product and product.state == ResourceState.ACTIVE and claim.value in _list_claimed_values(product):
-            message = f"A scan of {kit.barcode} finds the product {product.sku}."
-            raise BarcodeTaken(message, product_id=str(product.product_id))
+    on_sale = _find_active(holder_ids.values())
+    holders: dict[UUID, Product] = {}
+    for kit_id, key in meanings:
+        product = on_sale.get(holder_ids[key]) if key in holder_ids else None
+        if product and key.value in _list_claimed_values(product):
+            holders.setdefault(kit_id, product)
+    return holders
+
+
+def _find_active(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
+    found = product_rows.find_many(set(product_ids))
+    return {key: product for key, product in found.items() if product.state == ResourceState.ACTIVE}
+
+
+def find_troubles(kits: Sequence[Promotion], settings: Shop) -> dict[UUID, Trouble]:
+    """Return what keeps each of these kits from being sold, by its id. A pack counts as archived with its base."""
+    parts = _find_active(key for kit in kits for key in _pieces_of(kit))
+    bases = _find_active(part.pack_of for part in parts.values() if part.pack_of)
+    on_sale = {key for key, part in parts.items() if not part.pack_of or part.pack_of in bases}
+    hidden_by = {kit_id: product.product_id for kit_id, product in _find_holders(kits, settings).items()}
+    return {
+        kit.promotion_id: Trouble(not on_sale.issuperset(_pieces_of(kit)), hidden_by.get(kit.promotion_id))
+        for kit in kits
+    }
+
+
+def keeps(key: ClaimKey) -> bool:
+    """Tell whether a kit has a code that was claimed for kits. If none has, a kit being saved must claim it again."""
+    settings = shop.read(serial=True)
+    if _has_code(settings, key):
+        return True
+    shop.fence(settings)
+    return _has_code(shop.read(serial=True), key)
+
+
+def _has_code(settings: Shop, key: ClaimKey) -> bool:
+    return any(key in list_meanings(one.barcode, settings) for one in settings.promotions if one.barcode)
 
 
 def _list_claimed_values(product: Product) -> list[str | None]:

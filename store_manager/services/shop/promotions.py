@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import uuid4
 
@@ -17,21 +18,24 @@ from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
 from store_manager.models.changes import CHANGED, CREATED, DELETED, PROMOTION, Change
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
-from store_manager.models.shop import EACH, GROUP, SPEND, TIERS, Promotion, PromotionPart, PromotionStep
+from store_manager.models.shop import CUSTOMER_GROUP, EACH, GROUP, SPEND, TIERS, Promotion, PromotionPart, PromotionStep
 from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import optimistic_locking
-from store_manager.services.shop import kits, locations, savings, shop
+from store_manager.services.shop import former_names, kits, locations, savings, shop
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from uuid import UUID
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
+    from store_manager.services.shop.former_names import Renaming
     from store_manager.services.shop.savings import Offer
     from store_manager.services.shop.values import Shop
+
+    _Claim = Callable[[str, Shop], None]
 
 MAX_BYTES = 100_000
 """Of all promotions as JSON. Each change stores them all, and each till keeps a copy."""
@@ -64,6 +68,7 @@ class Listed(NamedTuple):
 
     promotion: Promotion
     position: int
+    trouble: kits.Trouble = kits.NO_TROUBLE
 
     @property
     def shown_code(self) -> str | None:
@@ -84,8 +89,8 @@ class Listed(NamedTuple):
 
     @property
     def status(self) -> str:
-        """Whether it applies now."""
-        return status_at(self.promotion, clocks.now())
+        """Whether it applies now. A kit has ended while one of its parts is archived."""
+        return PromotionStatus.ENDED if self.trouble.lacks_part else status_at(self.promotion, clocks.now())
 
 
 class Listing(NamedTuple):
@@ -112,6 +117,7 @@ def find_offers(
 ) -> list[Offer]:
     """Return the promotions that apply at a time (naive UTC) and a location, with these typed codes, to a group."""
     unlocked = {None, *map(clean_code, codes)}
+    customer_group = former_names.follow(settings.renamings, CUSTOMER_GROUP, customer_group, at)
     return [
         offer
         for offer in settings.offers
@@ -161,9 +167,14 @@ def find_of_group(customer_group: str, settings: Shop) -> list[Promotion]:
     ]
 
 
+def list_standing(settings: Shop) -> list[Promotion]:
+    """Return the running and scheduled promotions."""
+    return [one for one in settings.promotions if status_at(one, clocks.now()) != PromotionStatus.ENDED]
+
+
 def spell_groups(settings: Shop) -> dict[str, str]:
     """Return the customer groups of the running and scheduled promotions, by their normalized form."""
-    standing = (one for one in settings.promotions if status_at(one, clocks.now()) != PromotionStatus.ENDED)
+    standing = list_standing(settings)
     return {normalization.normalize_category(name): name for one in standing for name in one.customer_groups or ()}
 
 
@@ -175,10 +186,29 @@ def list_all(settings: Shop) -> list[Listed]:
 def find_listing(barcode: str | None) -> Listing:
     """Return all promotions, or only the kit that a scan of this barcode means."""
     settings = shop.read()
-    if barcode is None:
-        return Listing(list_all(settings), settings.version)
-    kit = kits.find(settings, barcode)
-    return Listing([get(kit.promotion_id, settings)] if kit else [], settings.version)
+    found = list_all(settings)
+    if barcode is not None:
+        kit = kits.find(settings, barcode)
+        found = [one for one in found if one.promotion is kit]
+    return Listing(_show(found, settings), settings.version)
+
+
+def _show(found: list[Listed], settings: Shop) -> list[Listed]:
+    """Add what is wrong with each kit, and both names of a running renaming: a till may have either in its copy."""
+    troubles = kits.find_troubles([one.promotion for one in found if one.promotion.barcode], settings)
+    shown = []
+    for listed in found:
+        promotion = listed.promotion
+        for renaming in settings.running_renamings:
+            promotion = former_names.rename_in(promotion, renaming, keeps_former=True)
+        shown.append(Listed(promotion, listed.position, troubles.get(promotion.promotion_id, kits.NO_TROUBLE)))
+    return shown
+
+
+def show(promotion_id: UUID, settings: Shop | None = None) -> Listed:
+    """Return a promotion as callers see it. Raises `NotFound`."""
+    settings = settings or shop.read()
+    return _show([get(promotion_id, settings)], settings)[0]
 
 
 def get_barcode(promotion_id: UUID) -> str:
@@ -197,9 +227,10 @@ def get(promotion_id: UUID, settings: Shop | None = None) -> Listed:
     raise NotFound(f"There is no promotion {promotion_id}.")
 
 
-def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Listed:
+def create(values: dict[str, Any], key: IdempotencyKey | None = None, claim: _Claim = lambda *_: None) -> Listed:
     """Add a promotion, once for each key. By default it starts now, and comes last.
 
+    `claim` gets the new barcode of a kit after all checks, and again after a race.
     Raises `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, `BarcodeTaken` for a kit, and `Conflict` without room.
     """
     own = {"promotion_id": key.resource_id if key else uuid4(), "version": 1, "request_digest": key and key.digest}
@@ -211,28 +242,65 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Listed:
                 key.require_same_request(one.request_digest)
                 key.mark_replayed()
                 return before
-        return _with_promotion(before, None, new, values.get("position", len(before.promotions)))
+        return _with_promotion(before, None, new, values.get("position", len(before.promotions)), claim)
 
     details = _describe({}, Listed(new, 0), leave=("name", "kind", "position"))
-    return get(new.promotion_id, shop.update(add, lambda *_: _change_of(new, CREATED, details)))
+    return show(new.promotion_id, shop.update(add, lambda *_: _change_of(new, CREATED, details)))
 
 
-def change(promotion_id: UUID, values: dict[str, Any], version: int | None = None) -> Listed:
+def change(
+    promotion_id: UUID, values: dict[str, Any], version: int | None = None, claim: _Claim = lambda *_: None
+) -> Listed:
     """Change, move or end a promotion. Raises `NotFound`, `VersionStale`, and as `create`."""
 
     def apply(before: Shop) -> Shop:
         present = _get_own(promotion_id, before, version)
         new, position = _build(dict(present.promotion.items()) | values), values.get("position", present.position)
-        if present == (new, min(position, len(before.promotions) - 1)):
+        if present == Listed(new, min(position, len(before.promotions) - 1)):
             return before
         new.version += 1
-        return _with_promotion(before, present.promotion, new, position)
+        return _with_promotion(before, present.promotion, new, position, claim)
 
-    def describe(before: Shop, after: Shop) -> Change:
-        former, changed = get(promotion_id, before), get(promotion_id, after)
-        return _change_of(changed.promotion, CHANGED, _describe(_shown_values(former), changed))
+    return show(promotion_id, shop.update(apply, partial(_describe_change, promotion_id)))
 
-    return get(promotion_id, shop.update(apply, describe))
+
+def _describe_change(promotion_id: UUID, before: Shop, after: Shop) -> Change:
+    former, changed = get(promotion_id, before), get(promotion_id, after)
+    return _change_of(changed.promotion, CHANGED, _describe(_shown_values(former), changed))
+
+
+def find_unrenamed(settings: Shop, renaming: Renaming) -> list[Promotion]:
+    """Return the promotions that a renaming has yet to change."""
+    return [one for one in settings.promotions if _rename(one, renaming) is not one]
+
+
+def rename_all(renaming: Renaming) -> None:
+    """Give each promotion the new name of a running renaming, by a listed change. Idempotent."""
+
+    def apply(promotion_id: UUID, before: Shop) -> Shop:
+        renamed = (_rename(one, renaming) if one.promotion_id == promotion_id else one for one in before.promotions)
+        return replace(before, promotions=tuple(renamed)) if renaming in before.renamings else before
+
+    for promotion in find_unrenamed(shop.read(), renaming):
+        shop.update(partial(apply, promotion.promotion_id), partial(_describe_change, promotion.promotion_id))
+
+
+def _rename(promotion: Promotion, renaming: Renaming) -> Promotion:
+    """Return the next version of a promotion, or the promotion itself if a renaming leaves it as it is.
+
+    A promotion keeps its only group if that is dissolved, and ends instead: without a group it would be for everybody.
+    """
+    renamed, now = former_names.rename_in(promotion, renaming), clocks.now()
+    if renamed is promotion:
+        return promotion
+    if promotion.customer_groups and not renamed.customer_groups:
+        if status_at(promotion, now) == PromotionStatus.ENDED:
+            return promotion
+        renamed.customer_groups = promotion.customer_groups
+        renamed.starts_at = promotion.starts_at and min(promotion.starts_at, now)
+        renamed.ends_at = now
+    renamed.version += 1
+    return renamed
 
 
 def delete(promotion_id: UUID, version: int | None = None) -> None:
@@ -348,7 +416,7 @@ def _find_wrong_steps(steps: Sequence[PromotionStep]) -> Iterator[FieldError]:
             yield FieldError(f"steps[{number}].price", "must be less than that of a step for fewer pieces")
 
 
-def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int) -> Shop:
+def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int, claim: _Claim) -> Shop:
     _require_allowed(new)
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
@@ -367,6 +435,8 @@ def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, po
             f"The promotions would take more than {MAX_BYTES // 1000} KB. Delete those that have ended, or name "
             "categories in place of products."
         )
+    if kits.has_new_barcode(new, former):
+        claim(new.barcode, settings)
     return replace(settings, promotions=tuple(promotions))
 
 

@@ -6,6 +6,7 @@ Each process holds the newest version in memory and reads it again every `REFRES
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
@@ -22,12 +23,17 @@ from store_manager.services.shop.values import Shop, split_codes
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable
+    from collections.abc import Callable, Collection, Iterable, Mapping
+    from uuid import UUID
 
+    from store_manager.models.base import UniqueModel
     from store_manager.models.changes import Change
     from store_manager.models.products import Product
 
 REFRESH_S = 5.0
+
+_UNHEARD_OF = timedelta(seconds=3 * REFRESH_S)
+"""For how long a process may lack a change of the settings, with room for a slow read and for clocks that differ."""
 
 _newest = StoreCache[Shop | None](lambda: None)
 """The newest version that this process has seen."""
@@ -50,6 +56,26 @@ def current(tax_classes: Iterable[str | None] = (), till: str | None = None, tax
 def remembered() -> Shop:
     """Return the settings that this process has last read. It sends no statement, so it needs no connection."""
     return _newest.value or Shop()
+
+
+def catch_up_with(rows: Iterable[UniqueModel]) -> None:
+    """Read the settings if one of these products or customers has just changed, maybe by a renaming elsewhere."""
+    since = clocks.now() - _UNHEARD_OF
+    if current().promotions and any(row.updated_at != row.created_at and row.updated_at > since for row in rows):
+        read()
+
+
+def name_categories(found: Mapping[UUID, Product]) -> dict[UUID, Product]:
+    """Return products with the names by which the offers know their categories. The results must not be stored."""
+    catch_up_with(product for product in found.values() if product.category)
+    names = {key: current().category_of(product) for key, product in found.items()}
+    return {key: one if names[key] == one.category else one.replace(category=names[key]) for key, one in found.items()}
+
+
+def _with_renamings(settings: Shop) -> Shop:
+    """Return settings of any time with the renamings that this process knows, so their offers have today's names."""
+    known = remembered().renamings
+    return settings if settings.renamings == known else replace(settings, renamings=known)
 
 
 def require_known(values: dict[str, Any]) -> None:
@@ -100,7 +126,7 @@ def at_version(version: int) -> Shop:
     row = shop_version_rows.find(version)
     if row is None:
         raise NotFound(f"The shop's settings have no version {version}.")
-    return storage.from_row(row, remembered())
+    return _with_renamings(storage.from_row(row, remembered()))
 
 
 def change(
@@ -152,6 +178,11 @@ def update(apply: Callable[[Shop], Shop], describe: Callable[[Shop, Shop], Chang
         if storage.insert(after, describe(before, after)):
             return _remember(after)
     raise Contended("Other requests kept changing the shop's settings.")
+
+
+def fence(settings: Shop) -> None:
+    """Make each change fail that was planned on these settings, and is not stored yet. Its request plans again."""
+    storage.insert(replace(settings, version=settings.version + 1), None)
 
 
 def list_favourite_variants(shop: Shop) -> list[Product]:

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import partial
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
 from store_manager.dao import shop_versions as shop_version_rows
-from store_manager.models.shop import PaymentMethod
+from store_manager.models.shop import NameChange, PaymentMethod
 from store_manager.services.indexes import change_plans
+from store_manager.services.shop.former_names import Renaming
 from store_manager.services.shop.values import OwnMethod, Shop
 
 if TYPE_CHECKING:
@@ -32,6 +33,7 @@ def from_row(row: ShopVersion, known: Shop) -> Shop:
         Shop.decode(row.document).with_set_up_days(row.set_up_until),
         promotions=_read_promotions(row, known),
         promotions_id=row.promotions_id,
+        renamings=tuple(Renaming(**dict(one.items())) for one in row.renamings),
         loyalty=row.loyalty,
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
@@ -51,7 +53,7 @@ def _read_promotions(row: ShopVersion, known: Shop) -> tuple[Promotion, ...]:
 
 def insert(shop: Shop, listed: Change | None) -> bool:
     """Store a version, with its row in the list of changes. Return False if another request has stored it first."""
-    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods", "quote_days"}
+    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods", "quote_days", "renamings"}
     defaults = {name: getattr(Shop, name) for name in names}
     document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
     columns = {name: getattr(shop, name) for name in names - {"promotions", "payment_methods"} if getattr(shop, name)}
@@ -61,6 +63,8 @@ def insert(shop: Shop, listed: Change | None) -> bool:
         columns["payment_methods"] = [PaymentMethod(method=one.method, name=one.name) for one in shop.payment_methods]
     if keeping_excess := {one.method for one in shop.payment_methods if one.keeps_excess}:
         columns["methods_keeping_excess"] = keeping_excess
+    if shop.renamings:
+        columns["renamings"] = [NameChange(**asdict(one)) for one in shop.renamings]
     if shop.set_up_days:
         columns["set_up_until"] = shop.set_up_days
     change_id = uuid4()

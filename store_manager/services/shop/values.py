@@ -13,14 +13,15 @@ from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.quotes import USUAL_DAYS
-from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount
-from store_manager.services.shop import savings, tax_parts
+from store_manager.models.shop import CATEGORY, LoyaltyRule, Promotion, SavedDiscount
+from store_manager.services.shop import former_names, savings, tax_parts
+from store_manager.services.shop.former_names import Renaming
 from store_manager.services.text import addresses, normalization, scale_labels
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
 
-    from store_manager.models import User
+    from store_manager.models import Product, User
 
 
 @dataclass
@@ -140,6 +141,7 @@ class Shop(JsonValue):
     promotions: tuple[Promotion, ...] = ()
     promotions_id: UUID | None = None
     """Names the stored promotions. Versions with the same ones share it."""
+    renamings: tuple[Renaming, ...] = ()
     loyalty: LoyaltyRule | None = None
     favourites: tuple[UUID, ...] = ()
     saved_discounts: tuple[SavedDiscount, ...] = ()
@@ -188,8 +190,18 @@ class Shop(JsonValue):
 
     @cached_property
     def offers(self) -> tuple[savings.Offer, ...]:
-        """The promotions in the form for computing."""
-        return tuple(map(savings.offer_of, self.promotions))
+        """The promotions in the form for computing, with today's names of their categories and groups."""
+        since = former_names.list_since(self.renamings, self.updated_at)
+        return tuple(savings.offer_of(former_names.follow_in(since, one)) for one in self.promotions)
+
+    @property
+    def running_renamings(self) -> list[Renaming]:
+        """The renamings that have not ended."""
+        return [one for one in self.renamings if one.ended_at is None]
+
+    def category_of(self, product: Product) -> str | None:
+        """Return today's name of a product's category. An archived product has the name of its time."""
+        return former_names.follow(self.renamings, CATEGORY, product.category, product.updated_at)
 
     def list_amounts(self) -> Iterator[tuple[str, Decimal | None]]:
         """Yield each amount of money, apart from the cash step, with the name of its setting."""

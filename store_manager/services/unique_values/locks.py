@@ -7,6 +7,7 @@ has the value, and is active         does nothing                           yes
 is a draft with the value            claims its other values, and finishes  yes, unless one of those is taken
 has the value as its pending one     finishes that change                   yes
 requests it, among several claims    withdraws that request                 no
+is in another table, such as a kit   asks the resource                      as that says
 is missing, or does not want it      does nothing                           no
 
 All drafts claim in the same order, so two of them never wait for each other.
@@ -41,7 +42,9 @@ def _resolve_holder[RowT: UniqueModel](resource: UniqueResource[RowT], key: Clai
     """Finish or withdraw what the holder of a claim has begun; return whether the holder keeps the value."""
     while True:  # again if another request changes the holder first
         holder = resource.rows.find(holder_id, serial=True)
-        if holder is None or not resource.wants(holder, key):
+        if holder is None:
+            return resource.is_kept_elsewhere(key, holder_id)
+        if not resource.wants(holder, key):
             return False
         if not resource.has_or_awaits(holder, key):
             if resource.rows.change(holder, {"requested_claims": None}):

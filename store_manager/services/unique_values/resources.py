@@ -211,6 +211,10 @@ class UniqueResource[RowT: UniqueModel](ABC):
         """Return what an unfinished change of a row is claiming (`several_claims`)."""
         return []
 
+    def is_kept_elsewhere(self, _key: ClaimKey, _holder_id: UUID, /) -> bool:
+        """Tell whether a holder that is no row of this table keeps a value."""
+        return False
+
     def pending_claim_of(self, row: RowT) -> ClaimKey | None:
         """Return the claim that a row wants for its pending value, or None if it has no pending value."""
         text = getattr(row, self.changeable.pending)

@@ -13,6 +13,7 @@ import structlog
 
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
+from store_manager.services.batches import renamings
 from store_manager.services.catalogue import supplier_names
 from store_manager.services.events import deliveries, watermark
 from store_manager.services.indexes import sales_sums, sales_totals
@@ -71,6 +72,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job(
             "supplier-names", supplier_names.catch_up, supplier_names.INTERVAL_S, "renaming_put_off", "renaming_put_off"
         ),
+        Job("renamings", renamings.catch_up, renamings.INTERVAL_S, "renaming_put_off", "renaming_put_off"),
         Job("addresses", address_expiry.run_daily_pass, address_expiry.INTERVAL_S, "expiry_put_off", "expiry_failed"),
         Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),

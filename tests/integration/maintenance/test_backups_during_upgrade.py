@@ -21,6 +21,8 @@ WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
     "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version"},
+    "shop_versions": {"renamings"},
+    "type:name_change": {"subject", "former", "name", "ended_at", "request_id", "request_digest"},
     "type:entry_link": {"entry", "purpose", "order_id", "is_late"},
     "gift_cards": {"counterpart_id", "paid_order_ids"},
     "missing_credit_notes": {"scope", "order_id", "entry", "listed_at", "waived_at"},

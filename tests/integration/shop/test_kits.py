@@ -1,11 +1,14 @@
 """Kits: what is refused, how a caller sells one, and what its receipts and returns say."""
 
+from dataclasses import replace
 from decimal import Decimal
 from uuid import uuid4
 
 import pytest
 
 from store_manager.controllers.shop.barcode_images import draw_for_label
+from store_manager.services.catalogue import kit_barcodes
+from store_manager.services.shop import kits, shop
 from tests.support.shop import sale_items
 from tests.support.shop.locations import NORTH, chain_of_shops
 from tests.support.shop.promotions import new_item
@@ -136,3 +139,82 @@ def test_a_barcode_belongs_to_a_product_or_to_one_kit(api):
 
     favourites = [kit["promotion_id"]]
     assert api.call("PUT", "/shop/favourites", favourites=favourites)["favourites"] == favourites
+
+
+def test_a_kit_has_ended_while_a_part_or_the_base_of_a_pack_is_archived_and_an_open_order_keeps_it(api):
+    jam, can = new_item("30.00"), sale_items.new_item("2.00")
+    pack = api.call(
+        "POST", "/products", sku=str(uuid4()), name="Six", price="9.00", pack_of=can["product_id"], pack_units=6
+    )
+    six = {"product_id": pack["product_id"], "quantity": 1}
+    kit = api.call("POST", "/promotions", **kit_of(jam, six))
+    order = api.place(jam, six, apply_promotions=True)
+
+    def statuses():
+        [listed] = api.call("GET", f"/promotions?barcode={kit['barcode']}")["promotions"]
+        return {listed["status"], api.call("GET", f"/promotions/{kit['promotion_id']}")["status"]}
+
+    for part in (jam, can):
+        api.send("DELETE", f"/products/{part['product_id']}")
+        assert statuses() == {"ENDED"}
+        assert api.on(order, "items", "PUT", items=[jam, six, new_item()])["discount"] == "19.00"
+        api.call("POST", f"/products/{part['product_id']}/restoration")
+        assert statuses() == {"RUNNING"}
+
+
+def new_twin(barcode, field):
+    code = [barcode] if field == "barcodes" else barcode
+    return {"sku": str(uuid4()), "name": "Twin", "price": "1.00"} | {field: code}
+
+
+@pytest.mark.parametrize("field", ["barcode", "barcodes", "sku"])
+def test_a_server_that_has_not_heard_of_a_kit_gives_no_product_its_barcode(api, monkeypatch, field):
+    jam = new_item("30.00")
+    kit = api.call("POST", "/promotions", **kit_of(jam))
+    twin = new_twin(kit["barcode"], field)
+    monkeypatch.setattr(kits, "require_unused_codes", lambda *_: None)
+
+    for method, url, body in (
+        ("POST", "/products", twin),
+        ("PATCH", f"/products/{jam['product_id']}", {field: twin[field]}),
+    ):
+        assert "belongs to a kit" in api.call(method, url, status=409, **body)["detail"]
+    [line] = api.post("/batches/products", {"lines": [twin]})["lines"]
+    assert (line["outcome"], "belongs to a kit" in line["problem"]["detail"]) == ("refused", True)
+
+    api.send("DELETE", f"/promotions/{kit['promotion_id']}")
+    assert api.send("POST", "/products", **twin).status_code == 201
+
+
+@pytest.mark.parametrize("is_claimed", [False, True])
+def test_a_kit_is_refused_if_a_product_takes_its_barcode_while_it_is_being_saved(api, monkeypatch, is_claimed):
+    kit, claim = kit_of(new_item("30.00")), kit_barcodes.claim
+
+    def claim_beside_a_colleague(barcode, settings):
+        if is_claimed:
+            claim(barcode, settings)
+        new_item(barcode=barcode)
+        if not is_claimed:
+            claim(barcode, settings)
+
+    monkeypatch.setattr(kit_barcodes, "claim", claim_beside_a_colleague)
+    assert api.send("POST", "/promotions", **kit).json["code"] == "BARCODE_TAKEN"
+    assert api.call("GET", f"/promotions?barcode={kit['barcode']}")["promotions"] == []
+
+
+def test_a_kit_that_an_older_version_gave_a_products_barcode_names_that_product_and_both_still_work(api):
+    barcode = new_barcode()
+    jam, twin = new_item("30.00"), new_item(barcode=barcode)
+    kit = api.call("POST", "/promotions", **kit_of(jam))
+    url = f"/promotions/{kit['promotion_id']}"
+    assert kit["hidden_by"] is None
+    stored = shop.read().promotions[-1]
+    duplicate = type(stored)(**dict(stored.items()) | {"barcode": barcode})
+    shop.update(lambda before: replace(before, promotions=(*before.promotions[:-1], duplicate)))
+
+    assert api.call("PATCH", url, name="Basket")["hidden_by"] == twin["product_id"]
+    api.call("PATCH", f"/products/{twin['product_id']}", price="2.00", barcode=barcode)
+    assert api.call("GET", f"/products/scan?code={barcode}")["product"]["product_id"] == twin["product_id"]
+    assert sell(api, [jam])["discount"] == "10.00"
+    api.call("PATCH", f"/products/{twin['product_id']}", barcode=new_barcode())
+    assert api.call("GET", url)["hidden_by"] is None

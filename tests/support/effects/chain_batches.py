@@ -20,6 +20,16 @@ case("batch_products")(
 )
 
 
+@case("batch_prices")
+def prices_at_north(shop):
+    shop.enter_context(chain_of_shops())
+    product_id, url = shop.product(category=shop.word), "/batches/prices"
+    return [
+        Call(url, {"lines": [{"product_id": product_id, "price": 7}]}, NORTH, read=f"/products/{product_id}"),
+        Call(url, {"category": shop.word, "percent": -20}, {"location": "north"}, read=f"/products/{product_id}"),
+    ]
+
+
 @case("batch_history")
 def past_sale_at_north(shop):
     shop.enter_context(chain_of_shops())

@@ -12,4 +12,4 @@ def new_item(price=shops.AWKWARD_PRICE, quantity=1, **values):
 
 
 def remove_promotions():
-    shop.update(lambda before: replace(before, promotions=()))
+    shop.update(lambda before: replace(before, promotions=(), renamings=()))

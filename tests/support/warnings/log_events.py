@@ -44,7 +44,7 @@ def lose_database(*_, **__):
     "log journal_sums_put_off: The sums of the accounting journal are put off. No node responds.",
     "log valuations_put_off: The valuation of stocks is put off. No node responds.",
     "log closing_put_off: The closing of a month is put off. No node responds.",
-    "log renaming_put_off: The renaming of a supplier is put off. No node responds.",
+    "log renaming_put_off: A renaming is put off. No node responds.",
     "log expiry_put_off: The removal of old addresses is put off. No node responds.",
     "log mail_put_off: The sending of e-mail is put off. No node responds.",
     "log shop_settings_not_read: The shop's settings could not be read. No node responds.",

@@ -123,6 +123,8 @@ export class Catalogue {
   #shop;
   #now;
   #kits;
+  /** The kits that have all their parts, and what that was found from. @type {{of: Product[], revision: number, kits: Product[]}} */
+  #complete = { of: [], revision: 0, kits: [] };
 
   /**
    * @param {() => {scale_label_layout?: string, scale_label_value?: string} | null | undefined} [shop]
@@ -135,9 +137,14 @@ export class Catalogue {
     this.#kits = kits;
   }
 
-  /** The kits that are on sale. It stays the same array until they change. */
+  /** The kits that are on sale, as are all their parts. It stays the same array until they or the products change. */
   get kits() {
-    return this.#kits().onSale;
+    const { onSale } = this.#kits();
+    if (this.#complete.of !== onSale || this.#complete.revision !== this.revision) {
+      const kits = onSale.filter(({ kit }) => kit?.parts.every((part) => this.#byId.has(part.products[0])));
+      this.#complete = { of: onSale, revision: this.revision, kits };
+    }
+    return this.#complete.kits;
   }
 
   get products() {

@@ -71,7 +71,7 @@ export class Till {
     () => this.#reprice(),
     () => this.promotions.kitsAt(this.location),
   );
-  promotions = new PromotionsCopy(this.#database.table("copies"), this.connection);
+  promotions = new PromotionsCopy(this.#database.table("copies"), this.connection, () => this.copy.refresh());
   #knownDatabase = new Database(`${NAME}/known`, ["lists", "units"]);
   lastKnown = new LastKnown(this.#knownDatabase.table("lists"), this.#knownDatabase.table("units"), sourceOf(this));
   /** Why the total has changed without the clerk's doing. It stays until the sale ends. */

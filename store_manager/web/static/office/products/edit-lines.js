@@ -14,6 +14,7 @@ import { parseUnits } from "../goods/units.js";
  * @property {string} how `set`, or for an amount also `raise` and `lower`.
  * @property {string | null} value The new value or the percentage. Null clears the field.
  * @property {string} location Where a price changes.
+ * @property {boolean} [isLocal] Whether a sale price is only for that location.
  * @property {number} places The decimal places of the currency.
  */
 

@@ -1,11 +1,11 @@
 // Edits or retires the selected products by batches: a preview first, and a way back afterwards.
 
-import { newKey } from "../../ui/api.js";
+import { call, callOnce, newKey } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { money, number } from "../../ui/formats.js";
-import { currentLocation, isChain, locationName } from "../../ui/locations.js";
+import { currentLocation, isChain, isLimited, locationName, MAIN, openLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -17,7 +17,7 @@ import { explainProblem, listChanges, noteOf } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { refreshCatalogue, useCatalogue } from "../goods/catalogue-copy.js";
 import { showPrice, showUnits } from "../goods/units.js";
-import { sendLines } from "../import/batches.js";
+import { MAX_SHOWN_ROWS, sendLines } from "../import/batches.js";
 import { useProgress } from "../import/progress.js";
 import { MAX_LABELS } from "../labels/view.js";
 import { readArchiveWarning } from "./archive-warning.js";
@@ -25,16 +25,19 @@ import { linesOf } from "./edit-lines.js";
 import { REFERENCE, undoEdit } from "./edits.js";
 import { taxClassOptions } from "./fields.js";
 import { lossTestAnywhere, lossTestAt } from "./losses.js";
+import { listPriceChanges, localLinesOf, localPromotionOf, MAX_LOCAL_PRODUCTS } from "./shop-prices.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Outcomes, Row } from "../import/batches.js" */
 /** @import { Edit, Values } from "./edit-lines.js" */
 /** @typedef {{ edit: Edit, title: string, sheet: any, preview: Outcomes, warning: string }} Plan */
-/** @typedef {{ text: string, warning?: string, note?: string }} Result An edit that can be undone has its `note`. */
+/** @typedef {{ row: Row, change?: import("./shop-prices.js").PriceChange }} ShopRow */
+/** @typedef {{ text: string, warning?: string, note?: string, promotionId?: string }} Result An edit that can be undone has its `note`, or its promotion. */
 
 const t = texts("edits");
 const label = texts("products");
 const AMOUNTS = ["price", "sale_price", "cost"];
+const PRICES = ["price", "sale_price"];
 const MAX_NAMED = 10;
 
 /** The bar under the list, for the selected products and then for what became of them. @param {{ selected: Set<string>, onClear: () => void, onChanged: () => Promise<void> }} props */
@@ -55,6 +58,10 @@ export function Selection({ selected, onClear, onChanged }) {
   }
 
   async function undo() {
+    if (result?.promotionId) {
+      await call("DELETE", "/promotions/{promotion_id}", { path: { promotion_id: result.promotionId } });
+      return setResult({ text: t("undone") });
+    }
     const change = (await listChanges(REFERENCE)).find((one) => one.note === result?.note);
     const outcome = change ? await undoEdit(change) : { text: t("undo_elsewhere") };
     await onChanged();
@@ -99,7 +106,8 @@ export function Selection({ selected, onClear, onChanged }) {
       h(
         "div",
         { class: "buttons" },
-        result.note && may("take_back_batch") && h(Action, { run: undo, class: "quiet" }, t("undo")),
+        (result.promotionId ? may("delete_promotion") : result.note && may("take_back_batch")) &&
+          h(Action, { run: undo, class: "quiet" }, t("undo")),
         button(t("close"), "bare", () => setResult(null)),
       ),
     )
@@ -108,7 +116,12 @@ export function Selection({ selected, onClear, onChanged }) {
 
 /** @param {{ selected: Set<string>, field: string, onClose: (result?: Result) => Promise<void> }} props */
 function EditDialog({ selected, field, onClose }) {
-  const form = useForm({ field, how: "set", value: "" });
+  const form = useForm({
+    field,
+    how: "set",
+    value: "",
+    where: currentLocation() !== MAIN || isLimited() ? "here" : "all",
+  });
   const [plan, setPlan] = useState(/** @type {Plan | null} */ (null));
   const [hasBegun, setBegun] = useState(false);
   const progress = useProgress();
@@ -118,11 +131,22 @@ function EditDialog({ selected, field, onClose }) {
   async function onSubmit(values) {
     const how = AMOUNTS.includes(values.field) ? values.how : "set";
     const value = values.value === null ? null : String(values.value);
-    const edit = { field: values.field, how, value, location: currentLocation(), places: shop()?.decimal_places ?? 2 };
+    const isLocal = isLocalSale(values);
+    const edit = {
+      field: values.field,
+      how,
+      value,
+      location: currentLocation(),
+      isLocal,
+      places: shop()?.decimal_places ?? 2,
+    };
     const products = await refreshCatalogue();
     const chosen = [...selected].flatMap((id) => products.get(id) ?? []);
     chosen.sort((one, other) => nameOf(one).localeCompare(nameOf(other), language, { numeric: true }));
     const title = titleOf(edit, chosen.length);
+    if (isLocal) {
+      return setPlan(planLocalSale(chosen, edit, title));
+    }
     const lines = linesOf(chosen, edit);
     /** @type {any} */
     const sheet = { batch: "products", reference: REFERENCE, note: noteOf(title), key: newKey(), lines, begun: [] };
@@ -132,7 +156,12 @@ function EditDialog({ selected, field, onClose }) {
   }
 
   /** @param {Plan} chosen */
-  async function apply({ sheet, preview }) {
+  async function apply({ edit, sheet, preview }) {
+    if (edit.isLocal) {
+      const body = localPromotionOf(sheet.lines, edit, promotionNameOf(edit));
+      const { promotion_id } = await callOnce("POST", "/promotions", { body });
+      return onClose({ text: t("changed", { count: sheet.lines.length }), promotionId: promotion_id });
+    }
     setBegun(true);
     const { counts, refused } = await progress.run("saving", (onProgress) => sendLines(sheet, { preview, onProgress }));
     const count = counts.changed ?? 0;
@@ -167,6 +196,22 @@ function EditDialog({ selected, field, onClose }) {
   );
 }
 
+const maySellLocally = () => isChain() && may("create_promotion");
+
+/** @param {Values} values */
+const isLocalSale = ({ field, where }) => field === "sale_price" && where === "here" && maySellLocally();
+
+/** @param {Product[]} products @param {Edit} edit @param {string} title @returns {Plan} */
+function planLocalSale(products, edit, title) {
+  const lines = localLinesOf(products, edit);
+  if (lines.length > MAX_LOCAL_PRODUCTS) {
+    throw new Mistake(t("too_many_local", { max: number(MAX_LOCAL_PRODUCTS) }));
+  }
+  const changed = /** @type {any[]} */ (lines.slice(0, MAX_SHOWN_ROWS).map((line) => ({ ...line, to: line.values })));
+  const preview = { counts: { changed: lines.length }, changed, refused: [], seen: [] };
+  return { edit, title, sheet: { lines }, preview, warning: "" };
+}
+
 /** @param {{ form: import("../../ui/form.js").FormState }} props */
 function EditFields({ form }) {
   const { field, how } = form.values;
@@ -179,7 +224,8 @@ function EditFields({ form }) {
     "low_stock_at",
   ];
   const ways = ["set", "lower", ...(field === "sale_price" ? [] : ["raise"])];
-  const hint = field === "price" ? undefined : t(`hint_${field}`);
+  const isLocal = isLocalSale(form.values);
+  const hint = field === "price" ? undefined : t(isLocal ? "hint_local" : `hint_${field}`);
   /** @param {string} name */
   const restart = (name) => (/** @type {{ currentTarget: HTMLInputElement }} */ event) =>
     form.set({ how: "set", value: "", [name]: event.currentTarget.value });
@@ -192,7 +238,7 @@ function EditFields({ form }) {
   };
   const input =
     how === "set"
-      ? { label: label(field), hint, ...(inputs[field] ?? { kind: "money", required: field === "price" }) }
+      ? { label: label(field), hint, ...(inputs[field] ?? { kind: "money", required: field === "price" || isLocal }) }
       : { label: t("percent"), kind: "percent", required: true, min: "0.01", max: how === "lower" ? 100 : 1000 };
   const known = inputs[field]?.list ? [...new Set(products.map((product) => product[field]))].filter(Boolean) : [];
   return [
@@ -203,6 +249,17 @@ function EditFields({ form }) {
       options: fields.map((name) => [name, fieldName(name, currentLocation())]),
       onInput: restart("field"),
     }),
+    field === "sale_price" &&
+      maySellLocally() &&
+      h(Field, {
+        name: "where",
+        label: t("where"),
+        kind: "radio",
+        options: [
+          ["here", t("only_at", { name: locationName(currentLocation()) })],
+          ["all", t("everywhere")],
+        ],
+      }),
     AMOUNTS.includes(field) &&
       h(Field, {
         name: "how",
@@ -235,16 +292,23 @@ function Preview({ plan: { edit, sheet, preview, warning }, selected, onApply, o
         : /** @type {Values} */ (product)[edit.field];
     return showValue(edit.field, value, product);
   }
-  /** @param {Row} row */
-  function after(row) {
+  /** @param {ShopRow} shown */
+  function before({ row, change }) {
+    return h("span", { class: "soft" }, change ? showPrice(change.before, productOf(row)) : show(row, row.from));
+  }
+  /** @param {ShopRow} shown */
+  function after({ row, change }) {
     const cost = row.to?.cost ?? productOf(row).cost;
     const mark = losing.has(productOf(row)) && h("span", { class: "mark bad" }, t("cost_is", { cost: money(cost) }));
-    return [h("strong", null, show(row, row.to)), " ", mark];
+    return [h("strong", null, change ? showPrice(change.after, productOf(row)) : show(row, row.to)), " ", mark];
   }
+  const shops = listChangedShops(edit, sheet.lines);
   return h(
     "div",
     { class: "stack edit-preview" },
     warning && h(Notice, { kind: "warn" }, warning),
+    count > 0 && shops.length > 0 && h(Notice, null, t("changes_at", { names: nameShops(shops) })),
+    count > 0 && edit.isLocal && h("p", { class: "soft" }, t("as_promotion", { name: promotionNameOf(edit) })),
     preview.lostPromotions?.map((name) => h(Notice, { kind: "warn" }, label("promotion_lost", { name }))),
     losing.size > 0 &&
       h(Notice, { kind: "warn" }, t("below_cost", { count: losing.size, names: nameSome([...losing]) })),
@@ -253,10 +317,11 @@ function Preview({ plan: { edit, sheet, preview, warning }, selected, onApply, o
     count > 0 &&
       table({
         label: t("preview"),
-        rows: preview.changed,
+        rows: preview.changed.flatMap((row) => splitByShop(row, edit)),
         columns: [
-          { title: t("product"), cell: (row) => nameOf(productOf(row)) },
-          !isRetiring && { title: t("before"), cell: (row) => h("span", { class: "soft" }, show(row, row.from)) },
+          { title: t("product"), cell: ({ row }) => nameOf(productOf(row)) },
+          shops.length > 0 && { title: t("where"), cell: ({ change }) => nameShops(change?.locations ?? []) },
+          !isRetiring && { title: t("before"), cell: before },
           !isRetiring && { title: t("after"), cell: after },
         ],
       }),
@@ -272,10 +337,30 @@ function Preview({ plan: { edit, sheet, preview, warning }, selected, onApply, o
   );
 }
 
+/** Return the changes of a line's price in a chain. @param {{ product: Product, values: Values }} line @param {Edit} edit */
+function changesOf(line, edit) {
+  const codes = openLocations().map((one) => one.location);
+  return isChain() && PRICES.includes(edit.field) ? listPriceChanges(line, edit, codes) : [];
+}
+
+/** @param {Edit} edit @param {{ product: Product, values: Values }[]} lines */
+function listChangedShops(edit, lines) {
+  const changed = new Set(lines.flatMap((line) => changesOf(line, edit)).flatMap((change) => change.locations));
+  return openLocations().flatMap(({ location }) => (changed.has(location) ? location : []));
+}
+
+/** @param {Row} row @param {Edit} edit @returns {ShopRow[]} */
+function splitByShop(row, edit) {
+  const changes = changesOf({ product: productOf(row), values: row.to ?? {} }, edit);
+  return changes.length > 0 ? changes.map((change) => ({ row, change })) : [{ row }];
+}
+
+/** @param {string[]} codes */
+const nameShops = (codes) => codes.map(locationName).join(", ");
+
 /** Return the products that would sell below their cost after an edit of an amount. @param {Edit} edit @param {{ product: Product, values: Values }[]} lines */
-function findLosing({ field, location }, lines) {
-  // A cost and a sale price apply at all locations.
-  const isLoss = field === "price" ? lossTestAt(location) : lossTestAnywhere();
+function findLosing({ field, location, isLocal }, lines) {
+  const isLoss = field === "price" || isLocal ? lossTestAt(location) : lossTestAnywhere();
   const losing = lines.filter(({ product, values }) => AMOUNTS.includes(field) && isLoss({ ...product, ...values }));
   return new Set(losing.map((line) => line.product));
 }
@@ -310,15 +395,26 @@ function showValue(field, value, product) {
   return field === "low_stock_at" ? showUnits(Number(value), product ?? {}) : value;
 }
 
+/** Return the new value, or the percentage with its sign. @param {Edit} edit */
+function describeValue({ field, how, value }) {
+  if (how === "set") {
+    return showValue(field, value);
+  }
+  return `${how === "lower" ? "−" : "+"}${label("percent", { value: number(value ?? 0) })}`;
+}
+
+/** @param {Edit} edit */
+const promotionNameOf = (edit) => `${label("sale_price")} ${describeValue(edit)}`;
+
 /** @param {Edit} edit @param {number} count */
-function titleOf({ field, how, value, location }, count) {
+function titleOf(edit, count) {
+  const { field, location } = edit;
   if (field === "retired") {
     return t("retire", { count });
   }
-  const percent = `${how === "lower" ? "−" : "+"}${label("percent", { value: number(value ?? 0) })}`;
   return t("title_of", {
     field: fieldName(field, location),
-    value: how === "set" ? showValue(field, value) : percent,
+    value: describeValue(edit),
     count,
   });
 }

@@ -1,12 +1,14 @@
 // What the form and the list of promotions show only for a kit: its parts, its figures and its warnings.
 
 import { toDecimal } from "../../shared/amounts.js";
+import { serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field } from "../../ui/form.js";
 import { money, number, parseMoney, parseWhole } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { isChain, locationName, MAIN, openLocations, worksAt } from "../../ui/locations.js";
+import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
@@ -18,7 +20,7 @@ import { factList } from "../record.js";
 import { Finding, opener, Section } from "../section.js";
 import { costOfParts, countPossible, problemOfKit, readAvailability } from "./kit-figures.js";
 import { ALL_GOODS } from "./sorts.js";
-import { productName, productNames } from "./words.js";
+import { productName, productNames, useProductNames } from "./words.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Promotion } from "./form.js" */
@@ -28,6 +30,8 @@ import { productName, productNames } from "./words.js";
 const t = texts("promotions");
 
 const MAX_PARTS = 10;
+/** The page knows the server's time only to a few seconds. */
+const CLOCK_SLACK_MS = 5000;
 
 const places = () => shop()?.decimal_places ?? 2;
 
@@ -138,16 +142,30 @@ export function KitFigures({ parts: typedParts, price: typedPrice, locations }) 
   return h(Section, { title: t("kit_figures"), class: "kit-figures" }, loaded(load, draw));
 }
 
+/** Tell whether a promotion's time is over. A kit also ends while one of its parts is archived. @param {Promotion} promotion */
+export const isOver = ({ status, ends_at }) =>
+  status === "ENDED" && ends_at !== null && Date.parse(ends_at) <= serverNow() + CLOCK_SLACK_MS;
+
+/** Says which product a scan finds in place of a kit. @param {{ productId: string }} props */
+export function HiddenKit({ productId }) {
+  useProductNames([productId]);
+  return h(Notice, { kind: "warn" }, t("kit_hidden_text", { name: productName(productId) }));
+}
+
 /** Return a function that gives the mark of a kit which the tills no longer sell at its price. @param {Promotion[]} promotions */
 export function useKitWarnings(promotions) {
-  const kits = promotions.filter((one) => one.barcode && one.status !== "ENDED");
+  const kits = promotions.filter((one) => one.barcode && !isOver(one));
   const ids = kits.flatMap(({ parts }) => parts.flatMap((part) => part.products));
   const own = isChain() ? soldAt([]).find(worksAt) : undefined;
   const { data: found } = useLoad(() => readAvailability(ids, own), [ids.join()]);
   /** @param {Promotion} promotion */
   return (promotion) => {
-    const problem =
-      found && kits.includes(promotion) && problemOfKit(promotion, found, soldAt(promotion.locations), places());
+    if (!found || !kits.includes(promotion)) {
+      return null;
+    }
+    const problem = promotion.hidden_by
+      ? "hidden"
+      : problemOfKit(promotion, found, soldAt(promotion.locations), places());
     return problem ? h("span", { class: "mark warn" }, t(`kit_${problem}`)) : null;
   };
 }

@@ -15,6 +15,7 @@ import { linkButton } from "../consignments/parts.js";
 import { figureOf, loadedRecord, RecordPage } from "../record.js";
 import { ALL, named } from "../scope.js";
 import { PromotionForm } from "./form.js";
+import { HiddenKit, isOver } from "./kit.js";
 import { Overview } from "./list.js";
 import { statusMark } from "./words.js";
 
@@ -87,7 +88,7 @@ function OnePromotion({ id }) {
         actions: promotion.barcode && linkButton(`${href("labels")}?kit=${id}`, t("kit_labels")),
         menu: [
           promotion.status === "RUNNING" && h(Action, { run: endNow }, t("end")),
-          promotion.status === "ENDED" && h(Action, { run: startAgain }, t("start_again")),
+          isOver(promotion) && h(Action, { run: startAgain }, t("start_again")),
           h("a", { href: `${href("promotions", "new")}?copy=${id}` }, t("copy")),
           may("delete_promotion") && h(Action, { run: remove, class: "danger" }, t("delete")),
         ],
@@ -99,6 +100,7 @@ function OnePromotion({ id }) {
             ]
           : [],
       },
+      promotion.hidden_by && h(HiddenKit, { productId: promotion.hidden_by }),
       h(PromotionForm, { promotion }),
     ),
   );

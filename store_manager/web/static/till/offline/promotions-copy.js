@@ -10,6 +10,9 @@ import { problemOf } from "../basket/promotions.js";
 
 /** @typedef {import("../basket/basket.js").Campaign["promotions"]} Promotions */
 
+/** @param {Promotions[number]} promotion */
+const categoriesOf = (promotion) => [promotion, ...promotion.parts].flatMap((goods) => goods.categories);
+
 export class PromotionsCopy {
   /** @type {Promotions} */
   all = [];
@@ -19,9 +22,11 @@ export class PromotionsCopy {
   #kits;
   #table;
   #connection;
+  #refreshProducts;
 
-  /** @param {import("./storage.js").Table<string>} table @param {import("./connection.js").Connection} connection */
-  constructor(table, connection) {
+  /** @param {import("./storage.js").Table<string>} table @param {import("./connection.js").Connection} connection @param {() => Promise<void>} [refreshProducts] */
+  constructor(table, connection, refreshProducts = async () => {}) {
+    this.#refreshProducts = refreshProducts;
     this.#table = table;
     this.#connection = connection;
   }
@@ -50,11 +55,28 @@ export class PromotionsCopy {
     // A restored store counts its versions again, so the version alone does not tell.
     const isSame =
       result?.shop_version === this.#shopVersion && JSON.stringify(result.promotions) === JSON.stringify(this.all);
-    if (result && !isSame) {
+    if (result && !isSame && (await this.#fitsProducts(result.promotions))) {
       [this.all, this.#shopVersion] = [result.promotions, result.shop_version];
       // A disk that refuses this refuses the catalogue too, and the till says so.
       await this.#table.update("promotions", () => JSON.stringify(result)).catch(() => {});
     }
+  }
+
+  /**
+   * Tell whether the products have the names that new promotions use. A category that a promotion has lost may have
+   * been renamed, so the products are read first. A till that goes offline meanwhile keeps the former promotions.
+   * @param {Promotions} promotions
+   */
+  async #fitsProducts(promotions) {
+    const named = new Map(promotions.map((one) => [one.promotion_id, categoriesOf(one)]));
+    if (
+      !this.all.some((one) => categoriesOf(one).some((name) => named.get(one.promotion_id)?.includes(name) === false))
+    ) {
+      return true;
+    }
+    await this.#refreshProducts(); // this may join a reading that began before the renaming
+    await this.#refreshProducts();
+    return this.#connection.isOnline;
   }
 
   /** Whether a promotion was changed, has begun or has ended since `renew`. */
