@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from flask import Flask
 
 from store_manager.controllers.access import devices, first_page, keys, pin_sessions, sign_in, staff
-from store_manager.controllers.batches import batches
+from store_manager.controllers.batches import batches, renamings
 from store_manager.controllers.catalogue import copies, products, supplier_matches, suppliers
 from store_manager.controllers.customers import figures, users
 from store_manager.controllers.events import events, webhooks
@@ -64,7 +64,7 @@ NAMESPACES = (
     swaps.ns,
     sales.ns,
     addresses.ns,
-    products.categories_ns,
+    renamings.categories_ns,
     copies.ns,
     batches.ns,
     spreadsheets.ns,

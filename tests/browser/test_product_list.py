@@ -4,6 +4,7 @@ import pytest
 from selenium.webdriver import Keys
 
 from tests.support.browser.sites import unique_barcode, unique_word
+from tests.support.shop.promotions import remove_promotions
 
 NAMES = "return [...document.querySelectorAll('tbody .row-link')].map((one) => one.innerText)"
 ROWS_IN_VIEW = """
@@ -200,6 +201,62 @@ def test_stock_margin_and_a_new_price_are_those_of_the_chosen_location(page, sit
     page.see("35 $8.00 50%")
     page.check("product-list-chain")
     assert [read(site, product)[name] for name in ("price", "prices")] == ["10.00", {"north": "8.00", "south": "11.00"}]
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_sale_is_only_in_the_chosen_shop_and_a_preview_names_the_shops_that_follow_the_main_price(page, site):
+    soap = site.product(quantity=None, tracked=False, price="5.00", prices={"north": "8.00"})
+    basket = {"items": [{"product_id": soap["product_id"], "quantity": 1}], "apply_promotions": True}
+
+    def savings():
+        return [site.post("/orders/quote", basket | {"location": code})["discount"] for code in ("main", "north")]
+
+    page.open("/office#/products")
+    page.fill("Name, SKU or barcode", soap["barcode"])
+    page.see("1 product")
+    page.click(f"Select {soap['name']}")
+    page.click("Edit")
+    page.fill("What to change", "Sale price")
+    page.fill("Sale price", "4.50")
+    page.click("Preview")
+    page.see("South $5.00 $4.50", "North $8.00 $4.50", ", North, South.")
+    page.check("product-edits-shops")
+    page.click("Back")
+    page.click("Cancel")
+
+    page.fill("Location", "North")
+    page.click("Edit")
+    page.fill("What to change", "Sale price")
+    page.click("Percent off the price")
+    page.fill("By how many percent", "10")
+    page.check("product-edits-local-sale")
+    page.click("Preview")
+    page.see("Prices change at: North.", "North $8.00 $7.20")
+    page.click("Change 1 product")
+    page.see("1 product was changed.")
+    assert savings() == ["0.00", "0.80"]
+    page.click("Undo")
+    page.see("The edit was undone.")
+    assert savings() == ["0.00", "0.00"]
+
+
+def test_a_category_is_merged_into_another_with_its_promotion(page, site, request):
+    request.addfinalizer(remove_promotions)
+    tea, herbs = f"Tea {unique_word()}", f"Herbs {unique_word()}"
+    green, _ = (site.product(quantity=None, category=name) for name in (tea, herbs))
+    week = site.post("/promotions", {"name": "Tea week", "kind": "each", "percent": 30, "categories": [tea]})
+    page.open("/office#/products")
+    page.fill("Category", tea)
+    page.see("1 product")
+    page.click("Rename the category")
+    page.fill("Name", herbs)
+    page.check("category-renaming")
+    page.click("Save")
+    page.see(f"Merge {tea} into {herbs}?")
+    page.click("Merge")
+    page.see(f"It is now called {herbs}.", "2 products")
+    assert read(site, green)["category"] == herbs
+    assert site.get(f"/promotions/{week['promotion_id']}")["categories"] == [herbs]
 
 
 def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page, site):

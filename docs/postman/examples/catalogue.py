@@ -30,6 +30,7 @@ PRODUCTS = (
     Example("retire_product", MUG),
     Example("restore_product", MUG),
     Example("list_categories"),
+    Example("rename_category", body={"from": "Dishes", "to": "Tableware"}),
     Example("read_catalogue", query={"limit": "2"}),
     Example("check_availability", body={"product_ids": [TEA]}),
 )

@@ -74,4 +74,8 @@ USERS = (
     Example("report_spending", query={"ids": CUSTOMER}),
     Example("list_buyers", query={"product_id": TEA, "limit": "2"}),
     Example("list_customer_groups"),
+    Example(
+        "create_user", name="Create a customer of a group", body={"name": "Hôtel Rideau", "customer_group": "Inns"}
+    ),
+    Example("rename_customer_group", body={"from": "Inns", "to": "Hotels"}),
 )

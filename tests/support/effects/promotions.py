@@ -111,3 +111,28 @@ def change_buttons(shop):
 def arrange_favourites(shop):
     clear_buttons(shop)
     return Call("/shop/favourites", {"favourites": []}, {"favourites": [shop.product()]}, only=("favourites",))
+
+
+def _rename(url, former, names):
+    """Return the calls that rename, and that merge. The promotions show the result."""
+    free, taken = names
+    return [
+        Call(url, {"from": former, "to": free}, {"from": taken, "to": f"{free}2"}, read="/promotions"),
+        Call(url, {"from": former, "to": taken, "merge": True}, {"merge": Refused(value=False, code="CONFLICT")}),
+    ]
+
+
+@case("rename_category")
+def rename_category(shop):
+    former, free, taken = (f"{name} {shop.word}" for name in ("Tea", "Infusions", "Herbs"))
+    shop.product(category=former)
+    promote(shop, categories=[former, taken])
+    return _rename("/categories/renamings", former, (free, taken))
+
+
+@case("rename_customer_group")
+def rename_customer_group(shop):
+    former, free, taken = (f"{name} {shop.word}" for name in ("Trade", "Hotels", "Staff"))
+    shop.send("PATCH", f"/users/{shop.user()}", {"customer_group": former})
+    promote(shop, **TRADE, customer_groups=[former, taken])
+    return _rename("/users/groups/renamings", former, (free, taken))

@@ -101,6 +101,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /orders/reports/margins", "GET /orders/reports/last-year", "GET /stocks/reports/value"),
         *("GET /products/scan", "GET /products/{product_id}/barcode.svg", "POST /products/{product_id}/restoration"),
         *("GET /categories", "GET /catalogue", "POST /catalogue/availability"),
+        *("POST /categories/renamings", "POST /users/groups/renamings"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
         "GET /orders/{order_id}/waiting",

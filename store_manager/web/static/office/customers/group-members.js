@@ -25,8 +25,8 @@ export async function readMemberPage(customer_group, cursor) {
   return { rows: users, next };
 }
 
-/** Return a group's customers: all, or about as many as are `wanted`. @param {string} name */
-export async function readMembers(name, wanted = Number.POSITIVE_INFINITY) {
+/** Return about as many of a group's customers as are `wanted`. @param {string} name @param {number} wanted */
+async function readMembers(name, wanted) {
   let page = await readMemberPage(name);
   const members = page.rows;
   while (page.next && members.length < wanted) {

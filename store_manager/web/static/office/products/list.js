@@ -10,13 +10,14 @@ import { Chip, LocationChip } from "../../ui/list/chips.js";
 import { list } from "../../ui/list/list.js";
 import { readSort, sortField, sortRows } from "../../ui/list/sorting.js";
 import { useLoad } from "../../ui/loading.js";
-import { useLocation } from "../../ui/locations.js";
+import { isLimited, useLocation } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useMemo, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { categoriesOf, noteProducts, useCatalogue } from "../goods/catalogue-copy.js";
+import { CategoryRenaming } from "./category-renaming.js";
 import { marginCell, pricesCell, stockCell, thumbnail } from "./cells.js";
 import { familyUrl } from "./combinations.js";
 import { Selection } from "./edit-many.js";
@@ -72,6 +73,15 @@ export function List() {
   const isSorting = sort === "stock" && stock.isLoading;
   const isSearching = rows.length === 0 && (catalogue.isLoading || found.isLoading);
   const mayEdit = may("batch_products");
+  const [isRenaming, setRenaming] = useState(false);
+  const mayRename = category !== "" && may("rename_category") && !isLimited();
+
+  /** @param {string} name */
+  async function followRenaming(name) {
+    await catalogue.reload();
+    state.change({ category: name });
+    setRenaming(false);
+  }
 
   return [
     h(
@@ -80,6 +90,12 @@ export function List() {
       h(
         ActionMenu,
         { name: texts("list")("actions") },
+        mayRename &&
+          h(
+            "button",
+            { type: "button", class: "quiet", onClick: () => setRenaming(true) },
+            texts("renaming")("category"),
+          ),
         mayEdit && h("a", { href: href("products", "edits") }, t("edits")),
         may("create_promotion") &&
           h("a", { href: `${href("promotions")}?status=kits` }, texts("promotions")("show_kits")),
@@ -123,6 +139,13 @@ export function List() {
       noMatch: { title: t("no_match"), action: createWithBarcode(search) },
     }),
     h(Selection, { selected, onClear: () => select(new Set()), onChanged: catalogue.reload }),
+    isRenaming &&
+      h(CategoryRenaming, {
+        former: category,
+        categories,
+        onRenamed: followRenaming,
+        onClose: () => setRenaming(false),
+      }),
   ];
 }
 

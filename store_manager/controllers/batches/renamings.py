@@ -1,0 +1,106 @@
+"""New names for categories and customer groups. The use case is in `store_manager.services.batches.renamings`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.controllers.catalogue.products import categories_ns
+from store_manager.controllers.customers.users import ns as users_ns
+from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
+from store_manager.http.access import require_price_change
+from store_manager.http.fields import FlagField
+from store_manager.http.operations import Answer, StoreResource, answer, endpoint
+from store_manager.http.representations import Input, Representation
+from store_manager.http.shared_fields import text
+from store_manager.models import Product
+from store_manager.models.exposure import exposure_of
+from store_manager.models.shop import CATEGORY, CUSTOMER_GROUP
+from store_manager.models.users import MAX_GROUP_LENGTH
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.batches import renamings
+from store_manager.services.shop.former_names import Renaming
+
+if TYPE_CHECKING:
+    from flask import Response
+
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
+
+RENAMING = Representation(
+    "Renaming",
+    {
+        "from": text("The former name", "Tea", attribute="former", required=True),
+        "to": text(
+            "The new name. A merger keeps the spelling that was in use. Null for a dissolved group",
+            "Infusions",
+            attribute="name",
+            required=True,
+            nullable=True,
+        ),
+        "finished": FlagField(
+            attribute=lambda renaming: renaming.ended_at is not None,
+            description="False while some products, customers or promotions still have the former name",
+            required=True,
+        ),
+    },
+)
+_ANSWERS = {
+    200: Answer("It is renamed", RENAMING),
+    202: Answer("The servers do the rest. Repeat the request to learn when it is done", RENAMING),
+}
+_REFUSALS = (NotFound, Conflict, UpgradeUnfinished)
+_MAX_CATEGORY_LENGTH = exposure_of(Product.column("category")).limits["maxLength"]
+_MERGE = FlagField(description="True allows a name that is in use. Both then get the promotions of either")
+
+CATEGORY_RENAMING = Input(
+    "CategoryRenaming",
+    {
+        "from": text("The category", "Tea", _MAX_CATEGORY_LENGTH, required=True),
+        "to": text("Its new name", "Infusions", _MAX_CATEGORY_LENGTH, required=True),
+        "merge": _MERGE,
+    },
+    example={"from": "Tea", "to": "Infusions"},
+)
+GROUP_RENAMING = Input(
+    "CustomerGroupRenaming",
+    {
+        "from": text("The group", "Trade", MAX_GROUP_LENGTH, required=True),
+        "to": text("Its new name; null dissolves it", "Restaurants", MAX_GROUP_LENGTH, required=True, nullable=True),
+        "merge": _MERGE,
+    },
+    example={"from": "Trade", "to": "Restaurants"},
+)
+
+
+def _rename(subject: str, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+    renaming = renamings.rename(Renaming(subject, body["from"], body["to"]), key, may_merge=bool(body.get("merge")))
+    return answer(RENAMING, renaming, status=200 if renaming.ended_at else 202)
+
+
+@categories_ns.route("/renamings")
+class CategoryRenamings(StoreResource):
+    """New names for categories."""
+
+    @endpoint(categories_ns, "rename_category", _ANSWERS, body=CATEGORY_RENAMING, needs=MANAGER, refuses=_REFUSALS)
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Rename a category in its products and promotions.
+
+        Letter case, accents and spaces in `from` make no difference. Its offers apply all the time, also to open orders
+        and to products that are restored later. A repeated request changes nothing twice.
+        """
+        return _rename(CATEGORY, body, key)
+
+
+@users_ns.route("/groups/renamings")
+class GroupRenamings(StoreResource):
+    """New names for customer groups."""
+
+    @endpoint(users_ns, "rename_customer_group", _ANSWERS, body=GROUP_RENAMING, needs=MANAGER, refuses=_REFUSALS)
+    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        """Rename a group in its customers and promotions, or dissolve it.
+
+        The customers have their prices all the time. A repeated request changes nothing twice.
+
+        With `to` null, the customers get no group, and a promotion for this group alone ends.
+        """
+        require_price_change("rename a customer group")
+        return _rename(CUSTOMER_GROUP, body, key)
