@@ -13,6 +13,7 @@ from tests.support.stateful.money_model import (
     CARD,
     CASH,
     CENT,
+    COIN,
     CREDIT,
     EXCESS,
     FOUND,
@@ -59,15 +60,8 @@ def purchases(state):
     return lambda shop: [one for one in shop.witness.purchases if one.details["state"] == state and +one.goods]
 
 
-def holders(thing, sign=-1):
-    return lambda shop: [person for person in shop.customers if sign * shop.sum_handed(person, thing) >= 1]
-
-
-debtors = holders(PROMISE, sign=1)
-
-
-def debtors_with_credit(shop):
-    return [person for person in debtors(shop) if person in holders(CREDIT)(shop)]
+def holders(thing):
+    return lambda shop: [person for person in shop.customers if shop.sum_handed(person, thing) <= -1]
 
 
 # Sales
@@ -81,6 +75,20 @@ def sell_for_money(shop, person):
 @action()
 def sell_offline(shop, person):
     shop.sell_for(person, {"method": CARD}, sold_at=f"{clocks.now().isoformat()}Z")
+
+
+@action()
+def take_too_little_offline(shop, person):
+    """The offline till takes half a dollar too little, and a manager lets that pass."""
+    goods, shortfall = shop.choose_goods(), Decimal("0.50")
+    payments = [{"method": CARD, "amount": str(total_of(goods) - shortfall)}]
+    body = {"items": shop.list_items(goods), "user_id": person, "sold_at": f"{clocks.now().isoformat()}Z"}
+    sale = shop.write("POST", "/sales", payments=payments, **body, **shop.at_till)
+    purchase = shop.begin(sale, person, goods, "taken")
+    purchase.shortfall = shortfall
+    shop.complete(purchase, sale, "taken")
+    shop.on_order(purchase, "review")
+    assert purchase.paid_in == total_of(goods) - shortfall, purchase
 
 
 @action()
@@ -148,10 +156,17 @@ def import_a_sale(shop, _person):
     goods = Counter(bread=shop.dice.randint(1, 3))
     items = [{"sku": "OLD-BREAD", "quantity": goods["bread"], "unit_price": str(total_of({"bread": 1}))}]
     past = {"number": uuid4().hex, "sold_at": f"{clocks.now().isoformat()}Z", "location": shop.location, "items": items}
-    shop.write("POST", "/batches/history", lines=[past])
+    batch = shop.write("POST", "/batches/history", lines=[past])
     purchase = shop.begin({"order_id": None}, None, goods, "imported")
     purchase.are_paid = True
     purchase.value = purchase.paid_in = total_of(goods)
+    purchase.details["batch_id"] = batch["batch_id"]
+
+
+@action(purchases("imported"))
+def undo_the_import_of_a_sale(shop, purchase):
+    shop.write("DELETE", f"/batches/{purchase.details['batch_id']}")
+    shop.witness.purchases.remove(purchase)
 
 
 # Returns
@@ -172,21 +187,24 @@ def take_reduced_goods_back(shop, purchase):
 @action(lambda shop: [one for one in purchases("taken")(shop) if one.value > 2])
 def refund_without_goods(shop, purchase):
     purchase.is_reduced = True
-    former_value = purchase.value
+    paid_before = purchase.paid_in
     shop.give_back(purchase, {}, shop.on_order(purchase, "returns", refund="1.13", **shop.choose_way_back(purchase)))
-    assert former_value - purchase.value == Decimal("1.13")
+    assert abs(paid_before - purchase.paid_in - Decimal("1.13")) < COIN, purchase
 
 
 @action()
-def take_goods_back_without_an_order(shop, person):
-    goods, way = shop.choose_goods(), shop.dice.choice([{"method": PROMISE}, *shop.list_ways_back(person)])
+def take_goods_back_without_an_order(shop, person, way=None):
+    goods = shop.choose_goods()
+    way = way or shop.dice.choice([{"method": PROMISE}, *shop.list_ways_back(person)])
     order = shop.write("POST", "/returns", items=shop.list_items(goods), user_id=person, **way, **shop.at_till)
     purchase = shop.begin(order, person, Counter(), "without an order")
     purchase.are_paid = True
     shop.give_back(purchase, goods, order)
 
 
-@action(lambda shop: [one for one in purchases("taken")(shop) if one.details["things"] <= {CASH, CARD, CREDIT}])
+@action(
+    lambda shop: [one for one in purchases("taken")(shop) if POINTS not in one.details["things"] and not one.shortfall]
+)
 def exchange(shop, purchase):
     old, new = shop.choose_one_of(purchase), Counter([shop.dice.choice(GOODS)])
     offered = shop.post(f"/orders/{purchase.order_id}/returns/preview", {"items": shop.list_items(old)})["refund"]
@@ -331,8 +349,8 @@ def buy_a_gift_card(shop, person):
     shop.trade(person, GIFT_CARD, method, 20)
 
 
-def _pay_out(shop, person, thing, card):
-    shop.write("POST", f"{card}/payouts", method=CASH, amount=1, **shop.at_till)
+def _pay_out(shop, person, thing):
+    shop.write("POST", f"{shop.find_card(person, thing)}/payouts", method=CASH, amount=1, **shop.at_till)
     shop.trade(person, thing, CASH, -1)
 
 
@@ -343,12 +361,12 @@ def _void(shop, person, thing):
 
 @action(holders(GIFT_CARD))
 def cash_a_gift_card(shop, person):
-    _pay_out(shop, person, GIFT_CARD, shop.find_card(person, GIFT_CARD))
+    _pay_out(shop, person, GIFT_CARD)
 
 
 @action(holders(CREDIT))
 def cash_credit(shop, person):
-    _pay_out(shop, person, CREDIT, shop.find_card(person, CREDIT))
+    _pay_out(shop, person, CREDIT)
 
 
 @action(holders(GIFT_CARD))
@@ -369,7 +387,7 @@ def import_a_gift_card(shop, stranger):
 
 
 @action(lambda shop: shop.imports)
-def undo_an_import(shop, path):
+def undo_the_import_of_a_gift_card(shop, path):
     shop.write("DELETE", path)
     shop.witness.see(shop.office, None, GIFT_CARD, "13.37", BROUGHT_IN)
     shop.imports.remove(path)
@@ -378,24 +396,34 @@ def undo_an_import(shop, path):
 # Accounts
 
 
+def _run_up_debt(shop, person):
+    while shop.sum_handed(person, PROMISE) < 1:
+        sell_on_account(shop, person)
+
+
 def _pay_debt(shop, person, method, amount):
     path = shop.pay_account(person, method, amount)
     shop.trade(person, PROMISE, method, amount)
     shop.debt_payments.append(DebtPayment(path, person, method, amount, shop.location))
 
 
-@action(debtors)
+@action()
 def pay_a_debt(shop, person):
+    _run_up_debt(shop, person)
     _pay_debt(shop, person, shop.dice.choice((CASH, CARD)), min(int(shop.sum_handed(person, PROMISE)), 15))
 
 
-@action(debtors_with_credit)
+@action()
 def pay_a_debt_with_credit(shop, person):
+    _run_up_debt(shop, person)
+    if not shop.sum_handed(person, CREDIT):
+        take_goods_back_without_an_order(shop, person, {"method": CREDIT})
     _pay_debt(shop, person, CREDIT, min(shop.sum_handed(person, PROMISE), -shop.sum_handed(person, CREDIT), 5))
 
 
-@action(debtors)
+@action()
 def pay_a_debt_with_the_wrong_key(shop, person):
+    _run_up_debt(shop, person)
     shop.write("PATCH", shop.pay_account(person, WRONG_KEY, 1), method=CARD)
     shop.trade(person, PROMISE, CARD, 1)
 
@@ -405,10 +433,11 @@ def pay_a_forgiven_debt(shop, person):
     _pay_debt(shop, person, CARD, shop.sum_handed(person, PROMISE) + min(shop.sum_forgiven(person), 2))
 
 
-@action(debtors)
+@action()
 def pay_too_much_and_fetch_some(shop, person):
+    _run_up_debt(shop, person)
     _pay_debt(shop, person, CARD, shop.sum_handed(person, PROMISE) + shop.sum_forgiven(person) + 2)
-    _pay_out(shop, person, PROMISE, f"/gift-cards/{shop.get(f'/users/{person}/account')['card_id']}")
+    _pay_out(shop, person, PROMISE)
 
 
 @action(lambda shop: shop.debt_payments)
@@ -419,8 +448,9 @@ def undo_a_debts_payment(shop, payment):
     shop.debt_payments.remove(payment)
 
 
-@action(debtors)
+@action()
 def write_off_a_debt(shop, person):
+    _run_up_debt(shop, person)
     path, amount = f"/users/{person}/account", min(shop.sum_handed(person, PROMISE), Decimal("9.99"))
     shop.write("POST", f"{path}/write-offs", amount=str(amount))
     shop.witness.see(shop.office, person, PROMISE, -amount, TORN_UP)

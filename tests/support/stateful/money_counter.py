@@ -123,8 +123,12 @@ class WatchedShop(UnluckyShop):
         return self.at_till | (self.dice.choice([{}, *self.list_ways_back(purchase.person)]) if is_free else {})
 
     def find_card(self, person, thing):
-        """Return the path of a person's gift card or store credit."""
-        card = self.post("/gift-cards/lookup", {"user_id": person}) if thing == CREDIT else self.cards[person]
+        """Return the path of a person's gift card, store credit or account."""
+        card = self.cards[person]
+        if thing == CREDIT:
+            card = self.post("/gift-cards/lookup", {"user_id": person})
+        if thing == PROMISE:
+            card = self.get(f"/users/{person}/account")
         return f"/gift-cards/{card['card_id']}"
 
     # Purchases
@@ -217,11 +221,12 @@ class WatchedShop(UnluckyShop):
         payment = self.write("POST", path, method=method, amount=str(amount), **self.at_till)
         return f"{path}/{payment['payment_id']}"
 
-    def hear_of_debt(self, person, moved):
-        """A person with a forgiven debt has got promises back. The shop says how many of these it had torn up."""
+    def hear_of_debt(self, person, returned):
+        """A person has got these promises back, or given the negative ones. The shop says how much was torn up."""
         told = Decimal(self.get(f"/users/{person}/account")["debt"])
         if revived := told - self.sum_handed(person, PROMISE):
-            assert min(moved, 0) <= revived <= max(moved, 0), (person, told, moved)
+            least, most = (sum(limit(amount, 0) for amount in returned) for limit in (min, max))
+            assert least <= revived <= most, (person, told, returned)
             self.witness.see(self.office, person, PROMISE, revived, TORN_UP)
             self.write_offs = [one for one in self.write_offs if one.person != person]
         assert self.sum_forgiven(person) >= 0

@@ -67,6 +67,8 @@ class Purchase:
     """The same as the receipts have it, without the rounding of cash and the excess of vouchers."""
     tax: Decimal = Decimal(0)
     """The tax in that value."""
+    shortfall: Decimal = Decimal(0)
+    """What an offline till has failed to take of that value."""
     details: dict = field(default_factory=dict)
     """What the staff remember of it."""
 
@@ -76,7 +78,8 @@ class Purchase:
 
     def is_fair(self, coins):
         """Tell whether a person has paid for just the goods kept, after so many payments and refunds in cash."""
-        if abs(self.paid_in - self.value) > COIN * coins / 2:
+        rounding, shortfall = COIN * coins / 2, self.shortfall if any(self.goods.values()) else 0
+        if not -rounding <= self.value - self.paid_in <= shortfall + rounding:
             return False
         if self.is_reduced:
             return 0 <= self.tax <= self.value <= total_of(self.goods) and self.tax <= tax_of(self.goods)

@@ -52,12 +52,12 @@ class JudgedShop(WatchedShop):
         """Take an action at a random till, and check that each person has paid for just the goods kept."""
         self.location = self.dice.choice(LOCATIONS)
         print(name, self.here, subject)  # noqa: T201 - a failure shows the story
-        promised = {person: self.sum_handed(person, PROMISE, reasons=AT_A_TILL) for person in self.customers}
+        known = len(self.witness.notes)
         ACTIONS[name][0](self, subject)
         self.seen[name] += 1
-        for person, before in promised.items():
-            if moved := before - self.sum_handed(person, PROMISE, reasons=AT_A_TILL):
-                self.hear_of_debt(person, moved)
+        promises = [note for note in self.witness.notes[known:] if note.thing == PROMISE and note.reason in AT_A_TILL]
+        for person in dict.fromkeys(note.person for note in promises):
+            self.hear_of_debt(person, [-note.amount for note in promises if note.person == person])
         for one in self.witness.purchases:
             assert one.is_fair(one.details["cash"]) or not one.are_paid, one
 
