@@ -71,8 +71,15 @@ test("a group whose name is only an accent is not everybody", () => {
 
 test("a slip names the customer only if their group has saved something", () => {
   const basket = { ...wines(6, 1), customer: TRADER };
-  assert.equal(slipOf(basket, priceOf(basket), [], 2).customer, "Zoé");
-  assert.equal(slipOf(basket, priceOf(basket, [CASE, TRADE]), [], 2).customer, undefined);
+  const better = { ...CASE, steps: [{ from: 6, percent: 15 }] };
+  assert.equal(slipOf(basket, priceOf(basket, [TRADE]), [], 2).customer, "Zoé");
+  assert.equal(slipOf(basket, priceOf(basket, [TRADE, better]), [], 2).customer, undefined);
+});
+
+test("a group's price competes with a sale price", () => {
+  const totalAt = (sale_price) =>
+    priceOf({ ...add(EMPTY, { product: { ...RED, sale_price } }, NOW), customer: TRADER }).total;
+  assert.deepEqual([totalAt("7.00"), totalAt("9.50")], [700n, 900n]);
 });
 
 test("a line's saving leaves out what the whole basket saves", () => {

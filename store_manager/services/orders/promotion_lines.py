@@ -23,6 +23,7 @@ from store_manager.models.order_money import AppliedPromotion, Flag, FlagKind, r
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes import group_savings
 from store_manager.services.shop import kits, promotions, savings, shop
+from store_manager.services.shop.contenders import Budget
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -154,12 +155,27 @@ def _compute(
         if product and row.quantity and row.line not in asked.kept:
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
+            regular = product.at(terms.location or MAIN).price if row.unit_price == product.sale_price else None
             goods[row.line] = savings.Line(
-                keys, row.quantity, row.unit_price, sold_as.price_per, bool(sold_as.unit), bool(product.pack_of)
+                keys,
+                row.quantity,
+                row.unit_price,
+                sold_as.price_per,
+                bool(sold_as.unit),
+                bool(product.pack_of),
+                regular,
             )
-    return _by_line(savings.find_savings(goods, offers, currency, total_with)) | _add_up(
-        asked.list_kept(), lines, currency
-    )
+    is_uneven = _is_uneven([lines[number] for number in goods], terms)
+    budget = Budget(context.require_time)
+    saved = savings.find_savings(goods, offers, currency, total_with if is_uneven else None, budget)
+    return _by_line(saved) | _add_up(asked.list_kept(), lines, currency)
+
+
+def _is_uneven(goods: Sequence[OrderRow], terms: Terms) -> bool:
+    """Tell whether discounts or taxes make a saving worth more on one line than on another."""
+    taxes = {frozenset(read_pricing(row.pricing).taxes) for row in goods}
+    taxes_count = not terms.prices_include_tax or bool(terms.exempt_from)
+    return (taxes_count and len(taxes) > 1) or any(discount.line is not None for discount in terms.discounts)
 
 
 def _by_line(saved: list[savings.Saving]) -> _ByLine:

@@ -64,7 +64,7 @@ _FORMS = {
 
 
 class Listed(NamedTuple):
-    """A promotion, and its position in the order in which promotions apply."""
+    """A promotion, and its position in the list."""
 
     promotion: Promotion
     position: int

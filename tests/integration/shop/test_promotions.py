@@ -169,7 +169,7 @@ def test_a_clerk_sells_a_group_and_each_return_refunds_its_share(api, till, monk
 
     api.send("DELETE", f"/promotions/{key}")
     assert saved_by(api.on(sale, "receipt", "GET")) == saved_by(sale)
-    assert "Three for two</th><td>-5.99" in api.send("GET", f"/orders/{sale['order_id']}/receipt.html?lang=en").text
+    assert "Three for two</th><td>-4.93" in api.send("GET", f"/orders/{sale['order_id']}/receipt.html?lang=en").text
     assert api.on(sale, "returns", items=[one(dear)])["refunded"] == "13.26"
     assert report() == [("Three for two", 1, 2, "16.45", "3.52")]
     assert api.on(sale, "returns", items=[one(dear), one(cheap), one(other)])["refunded"] == sale["total"]

@@ -1,13 +1,16 @@
-"""Worked examples of promotions in the form that the till takes, and what the server's pure rules make of them."""
+"""Worked examples of promotions in the form that the till takes, and what the server and the till make of them."""
 
+import json
+import subprocess
 from decimal import Decimal
-from functools import cache
+from pathlib import Path
 from uuid import UUID
 
 from store_manager.models.shop import Promotion, PromotionPart, PromotionStep
 from store_manager.services.money import pricing
 from store_manager.services.shop import savings
 
+TILL_SCRIPT = Path(__file__).parents[1] / "till_promotions.js"
 CUSTOMER_GROUP = "Métiers"
 NO_GOODS = {"categories": [], "families": [], "products": []}
 UNSET = dict.fromkeys(("percent", "amount", "price", "minimum", "discounted", "starts_at", "ends_at", "code"))
@@ -44,11 +47,16 @@ def offer_of(number, shown):
     steps = [
         PromotionStep(pieces=one["from"], percent=one["percent"], price=one["price"]) for one in shown.get("steps", ())
     ]
-    return savings.offer_of(Promotion(**shown | {"name": str(number), "parts": parts, "steps": steps}))
+    return savings.offer_of(Promotion(**numbered(number, shown) | {"parts": parts, "steps": steps}))
 
 
-def save_on_server(basket, offers):
-    goods = {
+def numbered(number, shown):
+    """Name a promotion by its number. That is also its id, unless it has one."""
+    return {"promotion_id": str(UUID(int=number))} | shown | {"name": str(number)}
+
+
+def goods_of(basket):
+    return {
         number: savings.Line(
             savings.keys_of([product["category"]], [product.get("family")], [UUID(product["product_id"])]),
             one["quantity"],
@@ -56,13 +64,21 @@ def save_on_server(basket, offers):
             one["pricePer"],
             bool(product.get("unit")),
             bool(product.get("pack_of")),
+            Decimal(one["regularPrice"]) if "regularPrice" in one else None,
         )
         for number, one in enumerate(basket["lines"])
         if (product := one.get("product"))
     }
+
+
+def save_on_server(basket, offers, budget=None):
+    def total_with(found):
+        return price_on_server(basket, listed(found)).total
+
     offers = [one for one in offers if one.is_for(basket["customerGroup"])]
-    total_of = cache(lambda saved: price_on_server(basket, saved).total)  # many choices save alike
-    return listed(savings.find_savings(goods, offers, "CAD", lambda one: total_of(tuple(map(tuple, listed(one))))))
+    taxes = {frozenset(one["taxes"]) for one in basket["lines"] if one["product"]}
+    is_uneven = len(taxes) > 1 and not basket["pricesIncludeTax"]
+    return listed(savings.find_savings(goods_of(basket), offers, "CAD", total_with if is_uneven else None, budget))
 
 
 def listed(found):
@@ -82,6 +98,26 @@ def price_on_server(basket, saved):
     ]
     discounts = [pricing.Discount(Decimal(one["percent"])) for one in basket["discounts"]]
     return pricing.price(lines, discounts, currency="CAD", prices_include_tax=basket["pricesIncludeTax"])
+
+
+def ask_till(promotions=(), baskets=(), names=()):
+    given = json.dumps(
+        {"promotions": [numbered(*one) for one in enumerate(promotions)], "baskets": baskets, "names": names}
+    )
+    done = subprocess.run(["node", TILL_SCRIPT], input=given, capture_output=True, text=True, check=True)
+    return json.loads(done.stdout)
+
+
+def price_at_till(cases, **terms):
+    """Return the till's result for each pair of lines and promotions. A promotion's name is its place in its pair."""
+    promotions, baskets = [], []
+    for lines, own in cases:
+        baskets.append(basket_of(lines, range(len(promotions), len(promotions) + len(own)), **terms))
+        promotions += own
+    results = ask_till(promotions, baskets)["results"]
+    for basket, result in zip(baskets, results, strict=True):
+        result["savings"] = [[str(int(name) - basket["chosen"][0]), *rest] for name, *rest in result["savings"]]
+    return results
 
 
 def basket_of(lines, chosen, discounts=(), *, includes_tax=False, group=CUSTOMER_GROUP):
@@ -124,16 +160,16 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
     ),
     "a cent below the minimum saves nothing": (
         [line(1, "60.00", "a"), line(1, "49.99", "b")],
-        [promotion("spend", minimum="100.00", percent=15), promotion("each", categories=["a"], amount="10.00")],
+        [promotion("spend", minimum="100.00", percent=5), promotion("each", categories=["a"], amount="10.00")],
         "10.00 0.00",
         "99.99",
         [],
     ),
-    "the first promotion takes the units": (
+    "each of two groups takes the pieces on which it saves more": (
         [line(2, "20.00"), line(1, "15.00"), line(1, "5.00")],
         [promotion("group", [2], percent=50, discounted=1), promotion("group", [2], percent=20, discounted=2)],
-        "8.33 3.13 1.04",
-        "47.50",
+        "10.00 3.00 1.00",
+        "46.00",
         [],
     ),
     "a meal is shared before its taxes are found": (
@@ -233,11 +269,11 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
         "9.00",
         [],
     ),
-    "a tier adds only what a kit has not saved, and a minimum counts after both": (
+    "a kit applies in place of a better tier, so that the basket reaches a minimum": (
         [line(1, "10.00", product_id=PRODUCTS[0]), line(1, "10.00", product_id=PRODUCTS[1])],
         [promotion("spend", minimum="18.01", amount="5.00"), TRADE, kit("19.00", (1, PRODUCTS[0]), (1, PRODUCTS[1]))],
-        "1.00 1.00",
-        "18.00",
+        "3.00 3.00",
+        "14.00",
         [],
     ),
     "a unit price skips a pack, which counts as one piece and keeps the percent": (
@@ -279,11 +315,64 @@ EXAMPLES = {  # lines, promotions, the discount of each line, the total, and the
         "39.00",
         [],
     ),
-    "a strong offer on one unit does not hide a weak set on its line from a tier": (
+    "a weak set leaves its pieces to a strong offer": (
         [line(6, "10.00")],
         [TRADE, promotion("group", [5], price="49.00"), promotion("each", percent=30)],
-        "8.00",
-        "52.00",
+        "18.00",
+        "42.00",
+        [],
+    ),
+    "the best percent wins, whatever its age": (
+        [line(1, "10.00", "tea"), line(1, "5.00")],
+        [promotion("each", percent=10), promotion("each", categories=["tea"], percent=30)],
+        "3.00 0.50",
+        "11.50",
+        [],
+    ),
+    "a set price takes no pack that it does not name": (
+        [line(3, "2.00", "beer"), line(3, "10.00", "beer", product_id=CASE, pack_of=PRODUCTS[1])],
+        [promotion("group", [3, "beer"], price="5.00")],
+        "1.00 0.00",
+        "35.00",
+        [],
+    ),
+    "a set price takes the pack that it names": (
+        [line(3, "10.00", product_id=CASE, pack_of=PRODUCTS[1])],
+        [promotion("group", {"count": 2, "products": [CASE]}, price="18.00")],
+        "2.00",
+        "28.00",
+        [],
+    ),
+    "a customer group's price competes with a sale price, and an offer for everybody reduces it": (
+        [
+            line(1, "7.00") | {"regularPrice": "10.00"},
+            line(1, "9.50", product_id=MUG) | {"regularPrice": "10.00"},
+            line(1, "7.00", "tea", product_id=TEA) | {"regularPrice": "10.00"},
+        ],
+        [TRADE, tiers((1, 10), categories=["tea"])],
+        "0.00 0.50 0.70",
+        "22.30",
+        [],
+    ),
+    "weighed goods that are named get a price for the unit of their price": (
+        [line(2000, "20.00", product_id=TEA, unit="g"), line(500, "20.00", product_id=MUG, unit="g")],
+        [tiers((1, "16.00"), products=[TEA]), promotion("each", products=[MUG], amount="3.00"), tiers((1, "1.00"))],
+        "8.00 1.50",
+        "40.50",
+        [],
+    ),
+    "weighed goods that are named count together towards a step": (
+        [line(1400, "20.00", product_id=TEA, unit="g"), line(1600, "10.00", product_id=MUG, unit="g")],
+        [tiers((3, 10), (4, 50), products=[TEA, MUG])],
+        "2.80 1.60",
+        "39.60",
+        [],
+    ),
+    "the higher minimum comes first, so that both are reached": (
+        [line(1, "102.00")],
+        [promotion("spend", minimum="50.00", amount="5.00"), promotion("spend", minimum="100.00", amount="15.00")],
+        "20.00",
+        "82.00",
         [],
     ),
     "a billion pieces are not counted one by one": (

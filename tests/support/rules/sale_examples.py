@@ -25,6 +25,7 @@ def _from_promotion_example(lines, promotions, discounts, total, refunds):
                 "price_per": line["pricePer"],
                 "taxes": list(line["taxes"]),
                 "product": line["product"],
+                "regular_price": line.get("regularPrice"),
             }
             for line in lines
         ],
@@ -116,6 +117,7 @@ def _price_with_promotions(sale):
             taxes={code: sale["tax_percent"][code] for code in line["taxes"]},
             **line["product"],
         )
+        | {"regularPrice": line["regular_price"] or line["price"]}
         for line in sale["lines"]
     ]
     basket = promotion_examples.basket_of(lines, (), includes_tax=sale["prices_include_tax"])

@@ -57,6 +57,8 @@ class SaleShop:
         product = line.get("product", {})
         values = {"price": line.get("list_price", line["price"]), "category": product.get("category")}
         item = {"quantity": line["quantity"]} | ({"unit_price": line["price"]} if "list_price" in line else {})
+        if line.get("regular_price"):
+            values |= {"price": line["regular_price"], "sale_price": line["price"]}
         if line.get("price_per", 1) > 1:
             values |= {"unit": "g", "price_per": line["price_per"]}
             item["unit"] = "g"

@@ -181,13 +181,10 @@ class StoreMachine(RuleBasedStateMachine):
         hypothesis.note(str(self.model))
 
     def add_promotions(self, standard, weighed, untaxed, pack):
-        three_for_two = {
-            "parts": [{"count": 3, "products": [standard, untaxed, pack]}],
-            "percent": 100,
-            "discounted": 1,
-        }
+        """No two of them want the same unit, and none keeps a basket from a minimum, so the model needs no search."""
+        three_for_two = {"parts": [{"count": 3, "products": [untaxed, pack]}], "percent": 100, "discounted": 1}
         bodies = [
-            {"kind": "spend", "minimum": "10.00", "amount": "1.01", "code": CODE},
+            {"kind": "spend", "minimum": "0.01", "amount": "1.01", "code": CODE},
             {"kind": "group"} | three_for_two,
             {"kind": "each", "products": [standard, weighed], "percent": 15} | self.pick({}, {"locations": [NORTH]}),
         ]

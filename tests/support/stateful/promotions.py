@@ -9,18 +9,19 @@ from tests.support.stateful.amounts import cents, rounded, spread
 def find_savings(promotions, lines, amounts, weighed):
     """Return what each promotion takes off each line. `amounts` are the totals, `weighed` ids of products."""
     # A weighed line is one unit that no group takes. Each unit is its line's index and its price, dearest first.
+    prices = [amount if line.product_id in weighed else line.price for line, amount in zip(lines, amounts, strict=True)]
+    ranked = sorted(range(len(lines)), key=lambda at: (-prices[at], lines[at].product_id or "", lines[at].quantity))
     units = [
-        (index, amounts[index] if line.product_id in weighed else line.price)
-        for index, line in enumerate(lines)
-        if line.product_id
-        for _ in range(min(line.quantity, 1) if line.product_id in weighed else line.quantity)
+        (index, prices[index])
+        for index in ranked
+        if lines[index].product_id
+        for _ in range(min(lines[index].quantity, 1) if lines[index].product_id in weighed else lines[index].quantity)
     ]
-    units.sort(key=lambda unit: -unit[1])
     left, savings = list(amounts), {}
     for promotion in sorted(promotions, key=lambda one: one["kind"] == "spend"):
         if promotion["kind"] == "spend":
             weights = [amount if line.product_id else 0 for line, amount in zip(lines, left, strict=True)]
-            saved = cents(promotion["amount"]) if sum(weights) >= cents(promotion["minimum"]) else 0
+            saved = min(cents(promotion["amount"]), sum(weights)) if sum(weights) >= cents(promotion["minimum"]) else 0
         else:
             named = promotion.get("parts", [promotion])[0]["products"]
             fitting = [unit for unit in units if lines[unit[0]].product_id in named]
@@ -38,6 +39,7 @@ def find_savings(promotions, lines, amounts, weighed):
                 by_line[unit[0]] += unit[1]
             weights = [by_line[index] for index in range(len(lines))]
         if saved:
-            parts = savings[promotion["promotion_id"]] = spread(saved, weights)
+            by_rank = spread(saved, [weights[index] for index in ranked])
+            parts = savings[promotion["promotion_id"]] = [by_rank[ranked.index(index)] for index in range(len(lines))]
             left = [amount - part for amount, part in zip(left, parts, strict=True)]
     return savings

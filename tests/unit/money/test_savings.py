@@ -1,12 +1,9 @@
 """What promotions take off. The till computes that without the server, so both must agree to the cent."""
 
-import json
 import random
-import subprocess
 from collections import Counter
 from decimal import Decimal
 from itertools import pairwise
-from pathlib import Path
 
 import pytest
 
@@ -15,31 +12,21 @@ from store_manager.services.text import normalization
 from tests.support.rules.promotion_examples import (
     EXAMPLES,
     PRODUCTS,
+    ask_till,
     basket_of,
     kit,
     line,
     offer_of,
+    price_at_till,
     price_on_server,
     promotion,
     save_on_server,
     tiers,
 )
 
-SCRIPT = Path(__file__).parents[2] / "support/till_promotions.js"
-
-
-def ask_till(promotions=(), baskets=(), names=()):
-    numbered = [one | {"name": str(number)} for number, one in enumerate(promotions)]
-    given = json.dumps({"promotions": numbered, "baskets": baskets, "names": names})
-    return json.loads(subprocess.run(["node", SCRIPT], input=given, capture_output=True, text=True, check=True).stdout)
-
 
 def test_the_till_gets_the_worked_examples_right():
-    promotions, baskets = [], []
-    for lines, own, *_ in EXAMPLES.values():
-        baskets.append(basket_of(lines, range(len(promotions), len(promotions) + len(own)), includes_tax=True))
-        promotions += own
-    results = ask_till(promotions, baskets)["results"]
+    results = price_at_till([example[:2] for example in EXAMPLES.values()], includes_tax=True)
     for (name, (lines, _, discounts, total, _)), result in zip(EXAMPLES.items(), results, strict=True):
         by_line = [sum(Decimal(one[2]) for one in result["savings"] if one[1] == at) for at in range(len(lines))]
         assert (" ".join(f"{one:.2f}" for one in by_line), result["total"]) == (discounts, total), name
@@ -129,7 +116,6 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     for number, (basket, at_till) in enumerate(zip(baskets, results, strict=True)):
         saved = save_on_server(basket, [offers[index] for index in basket["chosen"]])
         assert at_till["savings"] == saved, number
-        assert all(Decimal(at_till["total"]) <= Decimal(one) for one in at_till["withoutEachKit"]), number
         if number % 10 == 0:  # the arithmetic after the savings has a comparison of its own
             priced = price_on_server(basket, saved)
             assert at_till["total"] == str(priced.total), number

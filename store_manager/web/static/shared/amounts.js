@@ -33,3 +33,10 @@ export const sum = (values) => values.reduce((total, value) => total + value, 0n
  */
 // biome-ignore lint/complexity/useMathMinMax: Math.min takes no bigint
 export const min = (one, other) => (one < other ? one : other);
+
+/**
+ * @param {bigint} one
+ * @param {bigint} other
+ */
+// biome-ignore lint/complexity/useMathMinMax: Math.max takes no bigint
+export const max = (one, other) => (one > other ? one : other);

@@ -337,7 +337,8 @@ export function priceBasket(basket, shop, at) {
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(taxOf(code))));
     const promoted = fixed.has(index) ? undefined : product;
     const pricePer = product.price_per ?? 1;
-    return { quantity, unitPrice: toUnits(unitPrice, places), pricePer, taxes, product: promoted };
+    const regularPrice = Number(unitPrice) === Number(product.sale_price) ? toUnits(product.price, places) : undefined;
+    return { quantity, unitPrice: toUnits(unitPrice, places), regularPrice, pricePer, taxes, product: promoted };
   });
   const loads = cards.map(({ amount }) => ({
     quantity: 1,

@@ -8,6 +8,7 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @typedef {object} Line `unitPrice` buys `pricePer` units. `taxes` has percents by tax code.
  * @property {number} quantity
  * @property {bigint} unitPrice
+ * @property {bigint | undefined} [regularPrice] The price that a sale price has replaced.
  * @property {Record<string, string>} taxes
  * @property {number} [pricePer]
  * @property {boolean} [isDiscountable]
@@ -49,8 +50,21 @@ function shareTax(code, rows, isIncluded) {
  * @returns {Priced}
  */
 export function price(lines, discounts, terms) {
-  const savings = savingsOf(lines, terms.offers ?? [], (tried) => priceWith(tried, lines, discounts, terms).total);
+  const totalWith = (/** @type {Priced["savings"]} */ tried) => priceWith(tried, lines, discounts, terms).total;
+  const savings = savingsOf(lines, terms.offers ?? [], isUneven(lines, discounts, terms) ? totalWith : undefined);
   return priceWith((terms.kept ?? []).reduce(addSaving, savings), lines, discounts, terms);
+}
+
+/**
+ * Tell whether discounts or taxes make a saving worth more on one line than on another.
+ * @param {Line[]} lines
+ * @param {Discount[]} discounts
+ * @param {{pricesIncludeTax: boolean, exemptFrom: string[]}} terms
+ */
+function isUneven(lines, discounts, { pricesIncludeTax, exemptFrom }) {
+  const taxes = new Set(lines.filter((line) => line.product).map((line) => String(Object.keys(line.taxes).sort())));
+  const taxesCount = !pricesIncludeTax || exemptFrom.length > 0;
+  return (taxesCount && taxes.size > 1) || discounts.some(({ line }) => line !== undefined);
 }
 
 /** Return the savings with another one. Each promotion has one entry. @param {Priced["savings"]} savings @param {Priced["savings"][number]} added */

@@ -1,9 +1,11 @@
 // What promotions take off a basket, in minor units. It is the same as in `services/shop/savings.py`, which has the
 // rules; a test compares the two.
 
-import { min, sum, toDecimal, toUnits } from "../../shared/amounts.js";
+import { max, sum, toDecimal, toUnits } from "../../shared/amounts.js";
 import { identityOf, identityOfCategory } from "../../shared/identities.js";
-import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
+import { choose } from "./best-offers.js";
+import { Budget, compare, countForSteps, listContenders, matching, saveByStep } from "./contenders.js";
+import { divide, HUNDRED_PERCENT, rateOf } from "./shares.js";
 
 /**
  * @typedef {{product_id: string, category?: string | null, family?: string | null, unit?: string | null, pack_of?: string | null | undefined}} Goods
@@ -38,7 +40,7 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {bigint | null} price
  * @property {bigint} minimum
  * @property {string | null} exclusionGroup
- * @property {number} kitPieces 0 unless it is a kit. Kits apply first, the largest first.
+ * @property {number} kitPieces 0 unless it is a kit.
  * @property {{count: bigint, keys: Set<string>}[]} parts
  * @property {string[]} customerGroups Without any, it is for everybody.
  * @property {Step[]} steps
@@ -46,14 +48,8 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[], units?: bigint[], offer?: Offer}} Saving
  *   `units` has how many units of each line the offer has taken. A saving that a quote has fixed has no `offer`.
  * @typedef {{at: number | Date, location: string}} Occasion
- * @typedef {{index: number, keys: string[], isPiece: boolean, packKey: string | null, price: bigint, units: bigint, unused: bigint, left: bigint, reduced: {units: bigint, saved: bigint}[]}} Row
- *   `unused` counts the units that no promotion has taken, and `left` is the amount after the savings so far.
- *   `reduced` has the units that each promotion has taken. Only a pack has a `packKey`, by which an offer names it.
- * @typedef {{amount: bigint, weights: Map<Row, bigint>}} Found A saving, and the weights by which it is shared.
+ * @typedef {import("./contenders.js").Row} Row
  */
-
-const MAX_MIXES = 16;
-const MAX_KIT_MIXES = 4;
 
 /** @type {WeakMap<Promotion, Offer>} */
 const prepared = new WeakMap();
@@ -141,196 +137,6 @@ export function checkCode(promotions, typed, occasion) {
 }
 
 /**
- * @param {Row[]} rows
- * @param {{keys: Set<string>} | undefined} part
- */
-const matching = (rows, part) =>
-  part?.keys.size ? rows.filter((row) => row.keys.some((key) => part.keys.has(key))) : rows;
-
-/**
- * @param {Offer} offer
- * @param {Row[]} rows
- * @returns {Found}
- */
-function saveOnEach({ parts, rate, amount }, rows) {
-  const weights = new Map();
-  for (const row of matching(rows, parts[0])) {
-    if (row.unused && (row.isPiece || amount === null)) {
-      weights.set(row, row.unused * (amount === null ? row.price * rate : min(amount, row.price) * HUNDRED_PERCENT));
-      row.unused = 0n;
-    }
-  }
-  return { amount: divide(sum([...weights.values()]), HUNDRED_PERCENT), weights };
-}
-
-/**
- * Return the pieces of the next group in their order, or null if it is incomplete.
- * @param {{count: bigint, queue: Row[]}[]} parts Each queue has its dearest row last.
- */
-function nextGroup(parts) {
-  for (const { queue } of parts) {
-    while (queue.at(-1)?.unused === 0n) {
-      queue.pop();
-    }
-  }
-  return parts.every(({ queue }) => queue.length > 0) ? (fill(parts, false) ?? fill(parts, true)) : null;
-}
-
-/**
- * Return the rows that fit each choice of these parts, with the pieces that they have beyond its need.
- * @param {{count: bigint, queue: Row[]}[]} parts
- * @param {Map<Row, bigint>} taken
- */
-function sparesOf(parts, taken) {
-  const needs = [{ rows: /** @type {Set<Row>} */ (new Set()), need: 0n }];
-  for (const { count, queue } of parts) {
-    needs.push(...needs.map(({ rows, need }) => ({ rows: new Set([...rows, ...queue]), need: need + count })));
-  }
-  return needs.map(({ rows, need }) => ({
-    rows,
-    spare: sum([...rows].map((row) => row.unused - (taken.get(row) ?? 0n))) - need,
-  }));
-}
-
-/**
- * Give each part its dearest pieces. One that looks ahead leaves what the later parts need.
- * @param {{count: bigint, queue: Row[]}[]} parts
- * @param {boolean} looksAhead
- */
-function fill(parts, looksAhead) {
-  /** @type {{pieces: [Row, bigint][], taken: Map<Row, bigint>}} */
-  const group = { pieces: [], taken: new Map() };
-  for (const [at, { count, queue }] of parts.entries()) {
-    const spares = looksAhead ? sparesOf(parts.slice(at + 1), group.taken) : [];
-    let missing = count;
-    for (let place = queue.length - 1; missing; place -= 1) {
-      const row = queue[place];
-      if (!row) {
-        return null;
-      }
-      const taken = group.taken.get(row) ?? 0n;
-      const limits = spares.filter(({ rows }) => rows.has(row));
-      const units = limits.reduce((least, { spare }) => min(least, spare), min(missing, row.unused - taken));
-      if (units > 0n) {
-        for (const limit of limits) {
-          limit.spare -= units;
-        }
-        group.pieces.push([row, units]);
-        group.taken.set(row, taken + units);
-        missing -= units;
-      }
-    }
-  }
-  return group;
-}
-
-/**
- * Return what one group saves, times `HUNDRED_PERCENT`.
- * @param {Offer} offer
- * @param {[Row, bigint][]} pieces
- */
-function savingOfGroup({ promotion, price, rate }, pieces) {
-  if (price !== null) {
-    return (sum(pieces.map(([row, units]) => row.price * units)) - price) * HUNDRED_PERCENT;
-  }
-  let [missing, reduced] = [BigInt(promotion.discounted ?? 0), 0n];
-  for (const [row, units] of [...pieces].reverse()) {
-    reduced += row.price * min(units, missing);
-    missing -= min(units, missing);
-  }
-  return reduced * rate;
-}
-
-/**
- * @param {Offer} offer
- * @param {Row[]} rows
- * @returns {Found}
- */
-function saveOnGroups(offer, rows) {
-  const parts = offer.parts.map((part) => ({
-    count: part.count,
-    queue: matching(rows, part)
-      .filter((row) => row.isPiece)
-      .sort((one, other) => Number(one.price - other.price) || other.index - one.index),
-  }));
-  const weights = new Map();
-  let saved = 0n;
-  for (let group = nextGroup(parts); group; group = nextGroup(parts)) {
-    const saving = savingOfGroup(offer, group.pieces);
-    if (saving <= 0n) {
-      break;
-    }
-    const times = [...group.taken].map(([row, units]) => row.unused / units).reduce(min);
-    saved += saving * times;
-    for (const [row, units] of group.taken) {
-      row.unused -= units * times;
-      weights.set(row, (weights.get(row) ?? 0n) + row.price * units * times);
-    }
-  }
-  return { amount: divide(saved, HUNDRED_PERCENT), weights };
-}
-
-/**
- * @param {Offer} offer
- * @param {Row[]} rows
- * @returns {Found}
- */
-function saveOnSpend({ parts, minimum, rate, amount }, rows) {
-  const weights = new Map(matching(rows, parts[0]).map((row) => [row, row.left]));
-  const spent = sum([...weights.values()]);
-  return { amount: spent < minimum ? 0n : min(amount ?? divide(spent * rate, HUNDRED_PERCENT), spent), weights };
-}
-
-/** Return how many pieces count towards the steps of an offer. @param {Row[]} covered */
-const countPieces = (covered) => sum(covered.map((row) => (row.isPiece ? row.units : 0n)));
-
-/**
- * Return what a step takes off units of a line, once it is reached. A pack gets a unit price only if the offer names it.
- * @param {Offer} offer @param {Step} step @param {Row} row
- */
-function savingOfStep({ parts }, { rate, price }, row, units = row.units) {
-  if (price === null) {
-    return divide(row.price * units * rate, HUNDRED_PERCENT);
-  }
-  const takesPrice = row.isPiece && (row.packKey === null || parts[0]?.keys.has(row.packKey));
-  return takesPrice && price < row.price ? (row.price - price) * units : 0n;
-}
-
-/**
- * Return what a step adds to a line's savings. Units that other promotions have taken are compared apart.
- * @param {Offer} offer @param {Step} step @param {Row} row
- */
-function extraOfStep(offer, step, row) {
-  const loose = row.units - sum(row.reduced.map(({ units }) => units));
-  const extras = row.reduced.map(({ units, saved }) => savingOfStep(offer, step, row, units) - saved);
-  return savingOfStep(offer, step, row, loose) + sum(extras.filter((extra) => extra > 0n));
-}
-
-/**
- * Return what the best tier of each row saves beyond the row's savings so far.
- * @param {Offer[]} offers
- * @param {Row[]} rows
- */
-function findBestTiers(offers, rows) {
-  /** @type {Map<Row, {offer: Offer, extra: bigint}>} */
-  const best = new Map();
-  for (const offer of offers) {
-    const covered = matching(rows, offer.parts[0]);
-    const pieces = countPieces(covered);
-    for (const row of covered) {
-      for (const step of offer.steps) {
-        const isReached = step.from <= (row.isPiece ? pieces : 1n);
-        const extra = isReached ? extraOfStep(offer, step, row) : 0n;
-        if (extra > (best.get(row)?.extra ?? 0n)) {
-          best.set(row, { offer, extra });
-        }
-      }
-    }
-  }
-  return best;
-}
-
-/**
  * Return the nearest step that would make the pieces of a line cheaper than they are, and the pieces that it lacks.
  * @param {import("./pricing.js").Line[]} lines
  * @param {Offer[]} offers
@@ -339,19 +145,20 @@ function findBestTiers(offers, rows) {
  */
 export function findNextStep(lines, offers, index, saved) {
   const tiers = offers.filter(({ steps }) => steps.some(({ from }) => from > 1n));
-  const rows = tiers.length > 0 ? lines.flatMap(rowsOf) : [];
-  const row = rows.find((one) => one.index === index);
+  const rows = tiers.length > 0 ? listRows(lines) : [];
+  const row = rows.find((one) => one.number === index);
   if (!row?.isPiece) {
     return undefined;
   }
   const ahead = tiers
-    .filter(({ parts }) => matching([row], parts[0]).length > 0)
+    .filter(({ parts }) => matching([row], parts[0].keys).length > 0)
     .flatMap((offer) => {
-      const pieces = countPieces(matching(rows, offer.parts[0]));
+      const { keys } = offer.parts[0];
+      const pieces = countForSteps(matching(rows, keys), keys);
       return offer.steps.map((step) => ({
         step,
         missing: Number(step.from - pieces),
-        saving: savingOfStep(offer, step, row),
+        saving: divide(saveByStep(offer, step, row) * row.units, HUNDRED_PERCENT),
       }));
     })
     .filter(({ missing, saving }) => missing > 0 && saving > saved);
@@ -359,153 +166,79 @@ export function findNextStep(lines, offers, index, saved) {
 }
 
 /**
- * A weighed line counts as one unit at the price of the line.
  * @param {import("./pricing.js").Line} line
- * @param {number} index
+ * @param {number} number
  * @returns {Row[]}
  */
-function rowsOf({ product, quantity, unitPrice, pricePer = 1 }, index) {
-  if (!product) {
+function rowsOf({ product, quantity: sold, unitPrice, regularPrice = 0n, pricePer: per = 1 }, number) {
+  if (!product || !sold) {
     return [];
   }
-  const { product_id, category, family, unit } = product;
+  const { product_id, category, family, unit, pack_of } = product;
   const keys =
     keysOfGoods.get(product) ??
     keysOf({ categories: category ? [category] : [], families: family ? [family] : [], products: [product_id] });
   keysOfGoods.set(product, keys);
-  const left = divide(unitPrice * BigInt(quantity), BigInt(pricePer));
-  const isPiece = !unit && pricePer === 1;
-  const units = isPiece ? BigInt(quantity) : 1n;
-  const packKey = product.pack_of ? `p${product_id}` : null;
-  return [
-    { index, keys, isPiece, packKey, price: isPiece ? unitPrice : left, units, unused: units, left, reduced: [] },
-  ];
+  const isPiece = !unit && per === 1;
+  const quantity = BigInt(sold);
+  const pricePer = BigInt(per);
+  const ofUnit = (/** @type {bigint} */ price) => (isPiece ? price : divide(price * quantity, pricePer));
+  const goods = { keys, product: `p${product_id}`, isPiece, isPack: Boolean(pack_of) };
+  const prices = { price: ofUnit(unitPrice), regularPrice: ofUnit(max(unitPrice, regularPrice)) };
+  return [{ number, index: 0, ...goods, quantity, pricePer, units: isPiece ? quantity : 1n, ...prices }];
 }
 
 /**
- * Return what each offer takes off each line, for those that save something. Each choice among the codes is tried.
+ * Return the rows of a basket: the dearest first, and then by their product's id. So the order of lines never counts.
  * @param {import("./pricing.js").Line[]} lines
- * @param {Offer[]} offers
- * @param {(savings: Saving[]) => bigint} totalWith What the customer pays with some savings.
  */
-export function savingsOf(lines, offers, totalWith) {
-  const rows = offers.length > 0 ? lines.flatMap(rowsOf) : [];
-  const fitting = offers.filter(({ parts }) => parts.every((part) => matching(rows, part).length > 0));
-  const choices = [fitting];
-  for (const code of new Set(fitting.map((one) => one.promotion.code).filter(Boolean))) {
-    choices.push(...choices.map((choice) => choice.filter((one) => one.promotion.code !== code)));
+function listRows(lines) {
+  const rows = lines.flatMap(rowsOf);
+  rows.sort(
+    (one, other) =>
+      compare(other.price, one.price) || compare(one.product, other.product) || compare(one.quantity, other.quantity),
+  );
+  for (const [index, row] of rows.entries()) {
+    row.index = index;
   }
-  if (choices.length === 1 && (fitting.length === 1 || !fitting.some((one) => one.kitPieces))) {
-    return applyBestRivals(lines, rows, fitting);
-  }
-  return choices
-    .map((choice) => chooseKits(lines, rows, choice, totalWith))
-    .reduce((best, mix) => (mix.total < best.total ? mix : best)).savings;
+  return rows;
 }
 
 /**
- * Leave out the kits that would raise the total, as their parts have better offers. A tie goes to the kit.
+ * Return what each offer takes off each line, for those that save something, in their order.
  * @param {import("./pricing.js").Line[]} lines
- * @param {Row[]} rows
  * @param {Offer[]} offers
- * @param {(savings: Saving[]) => bigint} totalWith
+ * @param {(savings: Saving[]) => bigint} [totalWith] What the customer pays with some savings. It is needed only if
+ *   discounts or taxes make a saving worth more on one line than on another.
+ * @returns {Saving[]}
  */
-function chooseKits(lines, rows, offers, totalWith) {
-  /** @param {Offer[]} kits */
-  function mixOf(kits) {
-    const chosen = offers.filter((one) => !one.kitPieces || kits.includes(one));
-    const savings = applyBestRivals(lines, rows, chosen);
-    return { kits, savings, total: totalWith(savings) };
+export function savingsOf(lines, offers, totalWith, budget = new Budget()) {
+  const rows = offers.length > 0 ? listRows(lines) : [];
+  const contenders = listContenders(rows, offers, budget);
+  if (contenders.length === 0) {
+    return [];
   }
-  let mixes = [mixOf([])];
-  for (const kit of offers.filter((one) => one.kitPieces)) {
-    const wider = mixes.map(({ kits }) => mixOf([...kits, kit]));
-    mixes = [...wider, ...mixes].sort((one, other) => Number(one.total - other.total)).slice(0, MAX_KIT_MIXES);
-  }
-  return mixes[0];
-}
 
-/**
- * Take one offer of each exclusion group, so that the basket saves the most.
- * @param {import("./pricing.js").Line[]} lines
- * @param {Row[]} rows
- * @param {Offer[]} offers
- */
-function applyBestRivals(lines, rows, offers) {
-  const save = (/** @type {Offer[]} */ some) => apply(lines, rows, some);
-  const groups = [...new Set(offers.map((one) => one.exclusionGroup).filter((name) => name !== null))]
-    .map((group) => offers.filter((one) => one.exclusionGroup === group))
-    .filter((rivals) => rivals.length > 1);
-  let mixes = [offers.filter((one) => !groups.some((rivals) => rivals.includes(one)))];
-  for (const rivals of groups) {
-    mixes = mixes
-      .flatMap((mix) => rivals.map((rival) => offers.filter((one) => one === rival || mix.includes(one))))
-      .map((mix) => ({ mix, saved: sum(save(mix).map(({ amount }) => amount)) }))
-      .sort((one, other) => Number(other.saved - one.saved))
-      .slice(0, MAX_MIXES)
-      .map(({ mix }) => mix);
-  }
-  return save(mixes[0] ?? []);
-}
-
-/**
- * @param {import("./pricing.js").Line[]} lines
- * @param {Row[]} untouched
- * @param {Offer[]} offers
- */
-function apply(lines, untouched, offers) {
-  const rows = untouched.map((row) => ({ ...row }));
-  /** @param {string[]} kinds */
-  const offersOfKind = (...kinds) => offers.filter(({ promotion }) => kinds.includes(promotion.kind));
-  /** @type {Saving[]} */
-  const savings = [];
-
-  /** @param {Offer} offer @param {bigint[]} parts One for each row. @param {bigint[]} taken The same. */
-  function deduct(offer, parts, taken) {
-    const byLine = lines.map(() => 0n);
-    const units = lines.map(() => 0n);
-    for (const [place, row] of rows.entries()) {
-      byLine[row.index] = parts[place] ?? 0n;
-      units[row.index] = taken[place] ?? 0n;
-      row.left -= parts[place] ?? 0n;
+  /** @param {Map<Row, bigint>} byRow */
+  function byLine(byRow) {
+    const values = lines.map(() => 0n);
+    for (const [row, value] of byRow) {
+      values[row.number] = value;
     }
-    const { promotion_id, name, code } = offer.promotion;
-    savings.push({ promotionId: promotion_id, name, code, amount: sum(parts), lines: byLine, units, offer });
+    return values;
   }
 
-  /** @param {Offer} offer @param {Found} found @param {bigint[]} taken */
-  function deductShares(offer, { amount, weights }, taken) {
-    if (amount) {
-      const ofRows = rows.map((row) => weights.get(row) ?? 0n);
-      deduct(offer, share(amount, ofRows), taken);
-    }
+  /** @param {import("./saving-plans.js").Plan} plan */
+  function savingsOfPlan({ awards }) {
+    const savings = awards.map(({ contender: { offer }, amounts, units }) => {
+      const { promotion_id: promotionId, name, code } = offer.promotion;
+      const amount = sum([...amounts.values()]);
+      return { promotionId, name, code, amount, lines: byLine(amounts), units: byLine(units), offer };
+    });
+    return savings.sort((one, other) => offers.indexOf(one.offer) - offers.indexOf(other.offer));
   }
 
-  for (const offer of offersOfKind("each", "group").sort((one, other) => other.kitPieces - one.kitPieces)) {
-    const before = rows.map(({ unused, left }) => ({ unused, left }));
-    const found = (offer.promotion.kind === "each" ? saveOnEach : saveOnGroups)(offer, rows);
-    const taken = rows.map((row, place) => before[place].unused - row.unused);
-    deductShares(offer, found, taken);
-    for (const [place, row] of rows.entries()) {
-      if (found.amount && found.weights.has(row)) {
-        const { unused, left } = before[place];
-        row.reduced = [...row.reduced, { units: unused - row.unused, saved: left - row.left }];
-      }
-    }
-  }
-  const tiers = offersOfKind("tiers");
-  const best = findBestTiers(tiers, rows);
-  for (const offer of tiers) {
-    const parts = rows.map((row) => best.get(row)).map((won) => (won?.offer === offer ? won.extra : 0n));
-    if (parts.some(Boolean)) {
-      const taken = rows.map((row, place) => (parts[place] ? row.units : 0n));
-      deduct(offer, parts, taken);
-    }
-  }
-  for (const offer of offersOfKind("spend")) {
-    deductShares(offer, saveOnSpend(offer, rows), []);
-  }
-  return savings;
+  return savingsOfPlan(choose(rows, contenders, budget, totalWith && ((plan) => totalWith(savingsOfPlan(plan)))));
 }
 
 /**
