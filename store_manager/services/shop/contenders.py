@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
     from decimal import Decimal
 
-    from store_manager.services.shop.savings import Keys, Line, Offer
+    from store_manager.services.shop.offer_forms import Keys, Line, Offer
 
 HUNDRED_PERCENT = 10**12
 

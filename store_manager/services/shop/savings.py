@@ -8,7 +8,6 @@ Invariants: the savings of a line add up to at most its total, and the order of 
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -16,6 +15,7 @@ from store_manager.models.shop import GROUP
 from store_manager.money import ZERO, decimal_places, minor_unit
 from store_manager.services.shop import best_offers
 from store_manager.services.shop.contenders import Budget, Goods
+from store_manager.services.shop.offer_forms import Keys, Line, Offer, Part, Step
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from store_manager.models.shop import Promotion
     from store_manager.services.shop.saving_plans import Plan
 
-Keys = frozenset[tuple[str, object]]
+__all__ = ["Keys", "Line", "Offer", "Part", "Saving", "Step", "find_savings", "keys_of", "offer_of"]
 
 
 def keys_of(categories: Iterable[str | None], families: Iterable[str | None], products: Iterable[UUID]) -> Keys:
@@ -38,59 +38,6 @@ def keys_of(categories: Iterable[str | None], families: Iterable[str | None], pr
             *(("product", key) for key in products),
         ]
     )
-
-
-class Line(NamedTuple):
-    """A line of goods. `unit_price` buys `price_per` units, which are pieces unless the line `is_weighed`."""
-
-    keys: Keys
-    quantity: int
-    unit_price: Decimal
-    price_per: int = 1
-    is_weighed: bool = False
-    is_pack: bool = False
-    regular_price: Decimal | None = None
-    """The price that a sale price has replaced. A customer group's percent starts from it."""
-
-
-class Part(NamedTuple):
-    """A number of pieces of the goods with one of these keys. Without keys, all goods match."""
-
-    pieces: int
-    keys: Keys
-
-
-class Step(NamedTuple):
-    """From this number of pieces on, tiers take the `rate` off, or else give each piece the `price`."""
-
-    pieces: int
-    rate: Fraction
-    price: Decimal | None
-
-
-@dataclass(frozen=True)
-class Offer:
-    """A promotion in the form for computing. Only a group has several `parts`. Offers that save alike are equal."""
-
-    promotion: Promotion = field(compare=False)
-    kind: str
-    parts: tuple[Part, ...]
-    rate: Fraction
-    amount: Decimal | None
-    price: Decimal | None
-    minimum: Decimal
-    discounted: int
-    exclusion_group: str | None
-    kit_pieces: int
-    """0 unless it is a kit."""
-    steps: tuple[Step, ...]
-    customer_groups: frozenset[str] = field(compare=False)
-
-    def is_for(self, customer_group: str | None) -> bool:
-        """Tell whether a customer of this group gets it. Without groups, everybody does."""
-        if not self.customer_groups:
-            return True
-        return customer_group is not None and normalization.normalize_category(customer_group) in self.customer_groups
 
 
 def offer_of(promotion: Promotion) -> Offer:
