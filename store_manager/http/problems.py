@@ -287,6 +287,7 @@ PROBLEM = Representation(
         "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every line that asks for too many units"),
         "orders": restx.List(restx.Nested(OPEN_ORDER.model), description="With `ORDERS_OPEN`: the oldest 20 of them"),
+        "param": TextField(description="With a value that is in use: the field that has it, or `merge`", example="sku"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),

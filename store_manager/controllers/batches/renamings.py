@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
+__all__ = ["categories_ns"]  # the namespace of all calls on categories, this one included
+
 RENAMING = Representation(
     "Renaming",
     {

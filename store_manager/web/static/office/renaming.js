@@ -33,7 +33,7 @@ export function RenamingDialog({ path, title, former, maxLength, hint, children,
     }
     const body = { from: former, to: name };
     const renaming = await callOnce("POST", path, { body }).catch(async (error) => {
-      if (!(error instanceof Refused && error.problem?.param === "merge")) {
+      if (!(error instanceof Refused && error.problem.param === "merge")) {
         throw error;
       }
       const question = { title: t("merge_question", { former, name }), text: t("merge_text"), action: t("merge") };

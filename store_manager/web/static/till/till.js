@@ -71,6 +71,7 @@ export class Till {
     () => this.#reprice(),
     () => this.promotions.kitsAt(this.location),
   );
+  /** @type {PromotionsCopy} */
   promotions = new PromotionsCopy(this.#database.table("copies"), this.connection, () => this.copy.refresh());
   #knownDatabase = new Database(`${NAME}/known`, ["lists", "units"]);
   lastKnown = new LastKnown(this.#knownDatabase.table("lists"), this.#knownDatabase.table("units"), sourceOf(this));
