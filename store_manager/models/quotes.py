@@ -9,15 +9,19 @@ from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import TABLE_OPTIONS, VersionedModel
 from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.models.frozen_columns import FrozenList
 from store_manager.models.invoices import InvoiceLine, InvoiceTax
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.orders import number_of
+from store_manager.models.shop import Promotion
 from store_manager.models.text_enums import TextEnum
 from store_manager.money import ZERO
 
 if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
+
+    from store_manager.models.products import Product
 
 NUMBER_PREFIX = "Q-"
 """Tells the number of a quote from that of an order."""
@@ -61,6 +65,24 @@ class QuotedLine(UserType):
     total = columns.Decimal()
     discount = columns.Decimal()
 
+    def has_measure_of(self, product: Product) -> bool:
+        """Tell whether its price still means the same for its product."""
+        return (product.unit, product.price_per or 1) == (self.unit, self.price_per)
+
+
+class QuotedTerms(UserType):
+    """What prices another quantity of a quoted line.
+
+    `percent` is what its discounts by percent take off together. The rest of its discount is an amount per unit.
+    The other fields are those of its product when it was quoted, by which the quote's offers apply.
+    `regular_price` is null unless the line has a sale price.
+    """
+
+    percent = columns.Decimal()
+    category = columns.Text()
+    family = columns.Text()
+    regular_price = columns.Decimal()
+
 
 class QuotedSaving(UserType):
     """What a promotion takes off one line of a quote."""
@@ -77,12 +99,13 @@ class SavedQuote(VersionedModel):
 
     Its prices never change. Of its customer it has only the id, so an erasure has nothing to remove here.
 
-    Partition size: 1 row, with about 250 bytes for each line.
+    Partition size: 1 row, with about 250 bytes for each line, and a copy of each promotion for its goods.
     """
 
     __table_name__ = "quotes"
     __written_by__ = "store_manager.services.orders.quotes"
     __options__ = _OPTIONS
+    __keeps_null__ = frozenset({"promotions", "line_terms"})
 
     quote_id = shown(columns.UUID(partition_key=True), "The quote's id")
     user_id = shown(columns.UUID(), "The only customer who can use it; null if anybody can")
@@ -99,6 +122,13 @@ class SavedQuote(VersionedModel):
     discount_reason = shown(columns.Text(), "Why its discounts were given; null without any", example="Trade price")
     lines = hidden(columns.List(columns.UserDefinedType(QuotedLine)))
     savings = hidden(columns.List(columns.UserDefinedType(QuotedSaving)))
+    promotions = hidden(FrozenList(columns.UserDefinedType(Promotion), default=None))
+    """The offers for its goods and its customer, also those that save only on other quantities.
+
+    They are copies, so no change of the settings and no restore affects them.
+    """
+    line_terms = hidden(FrozenList(columns.UserDefinedType(QuotedTerms), default=None))
+    """One for each line. Null, like `promotions`, if the quote was saved before the upgrade to 2.0 was finished."""
     taxes = hidden(columns.List(columns.UserDefinedType(InvoiceTax)))
     printed_lines = hidden(columns.List(columns.UserDefinedType(InvoiceLine)))
     """The lines as its paper has them, without taxes."""
@@ -114,6 +144,10 @@ class SavedQuote(VersionedModel):
     def number(self) -> str:
         """The number by which people name it, such as `Q-7KQ4-M2XD`."""
         return NUMBER_PREFIX + number_of(self.quote_id)
+
+    def percent_of(self, line: int) -> Decimal:
+        """Return the percent in the discount of a line. Without `line_terms`, all of that counts as an amount."""
+        return self.line_terms[line].percent if self.line_terms else ZERO
 
     @property
     def reduction(self) -> Decimal:

@@ -40,7 +40,7 @@ test("a part gets its share of the discount, which only an offline sale names", 
   assert.deepEqual(request(part, true).discounts, [{ amount: "0.67", line: 0, reason: "Dent" }]);
 });
 
-test("the quote's promotion holds only while the basket has all of the quote", () => {
+test("a quote without terms keeps a deleted promotion only while the basket has all of it", () => {
   const whole = basketOf([{ promotion_id: "p", name: "Third free", code: null, line: 0, amount: "10.37" }]);
   assert.equal(request(whole).expected_total, "19.74");
   assert.equal(request(add(whole, { product: LAMP }, NOW)).expected_total, "34.74");
@@ -49,34 +49,36 @@ test("the quote's promotion holds only while the basket has all of the quote", (
 
 const GOODS = { products: ["lamp", "oil"], categories: [], families: [], locations: [] };
 const HALF = { promotion_id: "half", name: "Half", kind: "each", percent: 50, ...GOODS };
-const campaign = { promotions: [HALF], at: NOW.getTime(), location: "main" };
-const totalWithHalfOff = (basket) => priceBasket(basket, { ...SHOP, campaign }, NOW).total;
+const CASE = { promotion_id: "case", name: "Case", kind: "tiers", steps: [{ from: 2, percent: 20 }], ...GOODS };
+const campaignOf = (promotions) => ({ promotions, at: NOW.getTime(), location: "main" });
+const totalOf = (basket, promotions) => priceBasket(basket, { ...SHOP, campaign: campaignOf(promotions) }, NOW).total;
 
-/** Two lamps on these terms of a quote. */
-function quoteOf(unit_price, discount, savings = []) {
-  return { quote_id: "q", lines: [{ product_id: "lamp", quantity: 2, unit_price, discount }], savings };
-}
+/** Two lamps at 10.00, with 20 % off from two, and then a discount of 10 %. */
+const QUOTE = {
+  quote_id: "q",
+  discount_reason: "Deal",
+  lines: [{ product_id: "lamp", quantity: 2, unit_price: "10.00", discount: "1.60" }],
+  savings: [{ promotion_id: "case", name: "Case", code: null, line: 0, amount: "4.00" }],
+  promotions: [CASE],
+  line_terms: [{ percent: 10 }],
+};
+const OIL = { product_id: "oil", price: "4.00" };
+const lamps = (units) => add({ ...EMPTY, quote: QUOTE }, { product: LAMP, quantity: units }, NOW);
 
-test("today's promotion never adds to the discount or the lower price of a quote", () => {
-  const totalOfOne = (price, discount) => {
-    const lines = [{ id: 0, quoteLine: 0, product: LAMP, quantity: 1, price }];
-    return totalWithHalfOff({ ...EMPTY, quote: quoteOf(price, discount), lines });
-  };
-  assert.deepEqual(
-    [totalOfOne("15.00", "2.00"), totalOfOne("9.00", "0"), totalOfOne("15.00", "0")],
-    [1400n, 900n, 750n],
-  );
+test("quoted units get the quote's offers and none of today's, and other goods get only today's", () => {
+  const oneWithOil = add(lamps(1), { product: OIL }, NOW);
+  const totals = [lamps(2), lamps(1), oneWithOil].map((basket) => totalOf(basket, [HALF]));
+  assert.deepEqual(totals, [1440n, 900n, 900n + 200n]);
 });
 
-test("an order keeps the promotion of its quote while it has all of the quote", () => {
-  const quote = quoteOf("15.00", "1.00", [{ promotion_id: "p", name: "Ended", code: null, line: 0, amount: "20.01" }]);
-  const lines = [{ id: 0, product: LAMP, quantity: 2, price: "15.00", orderTaxes: [] }];
-  const order = { lines, rates: {}, pricesIncludeTax: false, exemptFrom: [], campaign, quote };
-  const basket = { ...EMPTY, lines, order };
-  assert.equal(totalWithHalfOff(add(basket, { product: { product_id: "oil", price: "4.00" } }, NOW)), 999n + 200n);
-  const split = ["Red", "Blue"].map((note, id) => ({ ...lines[0], id, quantity: 1, note }));
-  assert.equal(totalWithHalfOff({ ...basket, lines: split }), 999n);
-  const part = setQuantity(basket, 0, 1, NOW);
-  assert.equal(totalWithHalfOff(part), 750n);
-  assert.equal(totalWithHalfOff({ ...part, discounts: [{ amount: "1.00", lineId: 0, reason: "Dent" }] }), 1400n);
+test("quoted and further units count together towards a step", () => {
+  assert.equal(totalOf(add(lamps(1), { product: OIL }, NOW), [CASE]), 720n + 320n);
+});
+
+test("an order gets the quote's price and discount back with its units", () => {
+  const lines = [{ id: 0, product: LAMP, quantity: 1, price: "10.00", orderTaxes: [] }];
+  const terms = { rates: {}, pricesIncludeTax: false, exemptFrom: [], campaign: campaignOf([]) };
+  const order = { ...terms, lines, quote: QUOTE, replacedDiscounts: [] };
+  const more = setQuantity({ ...EMPTY, lines, order }, 0, 3, NOW);
+  assert.deepEqual([shown(more), totalOf(more, [])], [["2 × 10.00", "1 × 15.00"], 1440n + 1200n]);
 });

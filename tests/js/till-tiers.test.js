@@ -10,7 +10,7 @@ import {
   priceBasket,
   setQuantity,
 } from "../../store_manager/web/static/till/basket/basket.js";
-import { promotionsOfOrder } from "../../store_manager/web/static/till/basket/order-basket.js";
+import { groupOffersOf } from "../../store_manager/web/static/till/basket/order-basket.js";
 import { applyTenders, overchargeOf } from "../../store_manager/web/static/till/basket/tenders.js";
 import { slipOf } from "../../store_manager/web/static/till/offline/slips.js";
 
@@ -52,17 +52,23 @@ test("a group's price follows the customer, also from the disk, and a locked til
   assert.ok(!isPlain(basket));
 });
 
-test("an order is changed at the prices of its own group, whatever its customer has now", () => {
-  const order = { lines: [], rates: {}, exemptFrom: [], campaign: campaignOf([TRADE]) };
-  assert.equal(priceOf({ ...wines(1, 1), order: { ...order, customerGroup: "Métiers" } }).total, 1350n);
-  assert.equal(priceOf({ ...wines(1, 1), order, customer: TRADER }).total, 1500n);
+test("further goods of an order get the prices of its present customer, and its lines keep theirs", () => {
+  const [line] = wines(1, 1).lines;
+  const lines = [{ ...line, orderLine: line.id, orderTaxes: [], groupOffers: ["Trade"] }];
+  const withAnother = (groupOffers) => {
+    const order = { lines, rates: {}, exemptFrom: [], campaign: campaignOf([TRADE]), groupOffers };
+    return priceOf(add({ ...EMPTY, lines, order }, { product: line.product }, NOW)).total;
+  };
+  assert.deepEqual([withAnother(["Trade"]), withAnother([])], [1800n, 1900n]);
 });
 
 test("an order keeps the price that it got after its group was renamed, and gets no other group's", () => {
   const staff = promotion("Staff", { customer_groups: ["Staff"], steps: [{ from: 1, percent: 40 }] });
-  const all = promotionsOfOrder({ customer_group: "Pros", promotions: [{ promotion_id: "Trade" }] }, [TRADE, staff]);
-  const order = { lines: [], rates: {}, exemptFrom: [], campaign: campaignOf(all), customerGroup: "Pros" };
-  assert.equal(priceOf({ ...wines(1, 1), order }).total, 1350n);
+  const order = { customer_group: "Pros", promotions: [{ promotion_id: "Trade" }] };
+  for (const group of ["Métiers", undefined]) {
+    const { present, ofLine } = groupOffersOf(order, group, [TRADE, staff]);
+    assert.deepEqual([present, ofLine([])], [["Trade"], ["Trade"]]);
+  }
 });
 
 test("a group whose name is only an accent is not everybody", () => {

@@ -28,7 +28,8 @@ from store_manager.services.orders import lifecycle, line_notes
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, QuoteUse, find_product_ids, have_open_prices
 from store_manager.services.orders.line_notes import MAX_ITEM_NOTE_LENGTH, MAX_LENGTH_OF_ALL_NOTES
 from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
-from store_manager.services.orders.promotion_lines import Asked, GivenSaving
+from store_manager.services.orders.promotion_lines import Asked
+from store_manager.services.orders.quote_terms import GivenSaving
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 

@@ -14,6 +14,7 @@ from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.invoices import PRINT_QUERY
 from store_manager.controllers.orders.order_responses import NUMBER, OPTIONAL
 from store_manager.controllers.shop.barcode_images import draw_for_label
+from store_manager.controllers.shop.promotions import PROMOTION
 from store_manager.errors import QuoteNotFound, QuoteStateConflict, ReferenceInvalid, TotalChanged
 from store_manager.http import vocabularies
 from store_manager.http.access import require_price_change
@@ -23,6 +24,7 @@ from store_manager.http.fields import (
     STAFF_IS_SHOWN,
     DayField,
     IdField,
+    MoneyField,
     PercentField,
     TextField,
     WholeField,
@@ -34,7 +36,9 @@ from store_manager.http.shared_fields import amount, list_of, text
 from store_manager.models import OrderRow, SavedQuote
 from store_manager.models.quotes import MAX_LINES, QuoteStatus
 from store_manager.services.access.roles import CLERK
-from store_manager.services.orders import quote_claims, quotes
+from store_manager.services.orders import quote_claims, quote_terms, quotes
+from store_manager.services.shop import shop
+from store_manager.services.shop.promotions import Listed
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -69,6 +73,19 @@ SAVING = Representation(
         "code": TextField(description="Its code, if it needs one", example="SUMMER10", **OPTIONAL),
         "line": WholeField(description="The index in `lines`, from 0", example=0, required=True),
         "amount": amount("What it takes off this line"),
+    },
+)
+TERMS = Representation(
+    "SavedQuoteTerms",
+    {
+        "percent": PercentField(
+            description="What discounts by percent take off the line. The rest of its `discount` is an amount per unit",
+            example=10,
+            required=True,
+        ),
+        "category": TextField(description="That of its product when it was quoted", example="Tea", **OPTIONAL),
+        "family": TextField(description="Likewise", example="T-shirt", **OPTIONAL),
+        "regular_price": MoneyField(description="Null unless the line has a sale price", example="12.00", **OPTIONAL),
     },
 )
 TAX = Representation(
@@ -110,6 +127,16 @@ QUOTE = Representation(
         "savings": list_of(
             SAVING, "What promotions take off, if all of the quote is bought", attribute="quote.savings"
         ),
+        "promotions": list_of(
+            PROMOTION,
+            "Its offers as they were when it was saved. They price any other quantity",
+            attribute=lambda state: [Listed(one, at) for at, one in enumerate(_read_terms(state).promotions or ())],
+        ),
+        "line_terms": list_of(
+            TERMS,
+            "The terms of each line. Empty for a quote from before version 2.0, whose offers are those in `savings`",
+            attribute=lambda state: _read_terms(state).line_terms or [],
+        ),
         "taxes": list_of(TAX, "The taxes in the total. A sale has those of its own day", attribute="quote.taxes"),
     },
 )
@@ -146,6 +173,10 @@ QUOTE_QUERY = page_query(
         "status": TextField(description="Only those with this status", limits={"enum": list(map(str, QuoteStatus))}),
     },
 )
+
+
+def _read_terms(state: QuoteState) -> SavedQuote:
+    return quote_terms.with_present_names(state.quote, shop.current())
 
 
 def read_state(quote: SavedQuote) -> QuoteState:

@@ -25,7 +25,8 @@ _ids_by_version = StoreCache[dict[int, frozenset["UUID"]]](dict)
 def list_promotions(order: Order) -> list[AppliedPromotion]:
     """Return the promotions for groups that save something on an order. A quote keeps them after the group has gone."""
     saving = [one for one in order.terms.promotions if one.amount]
-    if not saving or not (order.head.customer_group or order.head.quote_id):
+    head = order.head
+    if not saving or not (head.user_id or head.customer_group or head.quote_id):
         return []
     for_groups = _read_ids(order.terms.promotions_version or 0)
     return [one for one in saving if one.promotion_id in for_groups]

@@ -28,7 +28,8 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
-from store_manager.services.orders import promotion_lines
+from store_manager.services.orders import group_prices, promotion_lines
+from store_manager.services.orders.offerings import Offering
 from store_manager.services.shop import locations, shop, tax_parts
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
@@ -42,6 +43,7 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Discount
     from store_manager.models.products import Product
     from store_manager.models.users import User
+    from store_manager.services.orders.quote_terms import Promise
     from store_manager.services.shop.values import Shop
 
 FIRST_VERSION = 1
@@ -132,8 +134,8 @@ class Basket:
     further_columns: Mapping[str, Any] = field(default_factory=dict)
     """The values of those columns of `OrderRow` that callers may set, and that have no field here."""
     quote: QuoteUse | None = None
-    quoted_discounts: Sequence[Discount] = ()
-    """Those that `quoted_baskets` has taken from the quote. They apply before `discounts`."""
+    promise: Promise | None = None
+    """What `quoted_baskets` has found for the `quote`. Its discounts apply before `discounts`."""
 
 
 class Draft(NamedTuple):
@@ -170,7 +172,7 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     if basket.promotions:
         promotion_lines.require_codes(basket.promotions.codes, at, basket.location)
     order = build_order(basket, order_id, at, found, user)
-    check_discounts(order, first=len(basket.quoted_discounts))
+    check_discounts(order, count=len(basket.discounts))
     check_total(order, basket.expected_total)
     return Draft(order, found)
 
@@ -255,12 +257,25 @@ def build_order(
         change_id=uuid4(),
         settled=False,
     )
-    terms.discounts = (*basket.quoted_discounts, *basket.discounts)
-    if basket.promotions:
-        lines, terms = promotion_lines.apply(
-            basket.promotions, promotions_of or shop.current(), lines[0], lines, terms, found=found, price=price
-        )
-    return price(lines, terms, basket.currency)
+    terms.discounts = tuple(basket.discounts)
+    offering = find_offering(basket, lines[0], found, promotions_of)
+    return price_with_offers(lines, terms, basket.currency, offering, basket.promise)
+
+
+def find_offering(
+    basket: Basket, head: OrderRow, found: Mapping[UUID, Product], settings: Shop | None = None
+) -> Offering | None:
+    """Return what decides the savings of a basket, or None if it gets none. `head` has its time and its group.
+
+    The offers of a quote apply even if the request asks for no promotions.
+    """
+    asked, promise = basket.promotions, basket.promise
+    if asked is None and not (promise and (promise.offers or promise.quote.savings)):
+        return None
+    settings = settings or shop.current()
+    running = promotion_lines.find_running(asked, settings, head.created_at, basket.location, promise) if asked else []
+    groups = group_prices.of_basket(head, settings, promise.offers if promise else ())
+    return Offering(settings, found, running, groups, promise, asked.given if asked else None)
 
 
 def find_terms(
@@ -360,6 +375,20 @@ def _build_card_line(order_id: UUID, number: int, load: CardLoad, *, allows_unkn
     )
 
 
+def price_with_offers(
+    lines: Sequence[OrderRow], terms: Terms, currency: str, offering: Offering | None, promise: Promise | None
+) -> Order:
+    """Return the order of these lines. This is the one pricing step: offers, a quote's discounts, others, and taxes.
+
+    Without an `offering`, the lines keep the savings that they have.
+    """
+    if offering:
+        lines, terms = promotion_lines.apply(offering, lines, terms, currency, price)
+    if promise:
+        terms = replace(terms, discounts=(*promise.list_discounts(lines), *terms.discounts))
+    return price(lines, terms, currency)
+
+
 def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
     """Return the order of these lines on these terms, with every amount but the savings computed again."""
     if not terms.discounts and not any(row.pricing for row in lines):  # spares a shop without taxes the fractions
@@ -397,12 +426,13 @@ def _with_amounts(row: OrderRow, line: pricing.PricedLine) -> OrderRow:
     return row.replace(total=line.total, pricing=amounts.encode())
 
 
-def check_discounts(order: Order, first: int = 0) -> None:
+def check_discounts(order: Order, count: int) -> None:
     """Raise `RequestInvalid` for a discount by amount that is more than the earlier discounts have left.
 
-    The discounts of the request begin at the index `first`.
+    The last `count` discounts are those of the request.
     """
-    for number, discount in enumerate(order.terms.discounts[first:]):
+    discounts = order.terms.discounts
+    for number, discount in enumerate(discounts[len(discounts) - count :]):
         if discount.amount is not None and discount.amount > discount.applied:
             raise field_error(f"discounts[{number}].amount", f"must be at most {discount.applied}")
 

@@ -21,13 +21,19 @@ if TYPE_CHECKING:
 
     from store_manager.models.order_money import Discount
     from store_manager.models.orders import Order
+    from store_manager.services.orders.repricing import Agreement
 
 
-def find_extended_discounts(before: Order, after: Order) -> list[Discount]:
-    """Return the discounts of `after` that go further than they did. It has kept those of its lines with units."""
-    kept = [one for one in before.terms.discounts if one.line is None or after.lines[one.line].quantity]
+def find_extended_discounts(agreed: Agreement, planned: Order) -> list[Discount]:
+    """Return the discounts of a plan that go further than they did. It has kept those of its lines with units.
+
+    The discounts of a quote follow their units by the quote's terms, so they never do.
+    """
+    before, after = agreed.order, planned
+    kept = [one for one in agreed.discounts if one.line is None or after.lines[one.line].quantity]
+    discounts = after.terms.discounts
     extended, has_grown = [], after.discount > before.discount
-    for old, new in zip(kept, after.terms.discounts, strict=True):
+    for old, new in zip(kept, discounts[len(discounts) - len(kept) :], strict=True):
         had, has = _count_units(before, old.line), _count_units(after, old.line)
         takes_more = new.applied > old.applied
         if (old.amount and (had - has or takes_more)) or (old.percent and (has - had or (takes_more and has_grown))):

@@ -48,6 +48,7 @@ from store_manager.services.orders import (
     money_taken,
     payment_entries,
     promotion_lines,
+    quoted_baskets,
     refusals,
     repricing,
     settling,
@@ -58,7 +59,7 @@ from store_manager.services.stock import reservations
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Mapping, Sequence
     from datetime import datetime, tzinfo
     from decimal import Decimal
     from uuid import UUID
@@ -68,6 +69,9 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.services.orders.baskets import Item
     from store_manager.services.orders.excess_deposits import ExpectedRefund
+    from store_manager.services.orders.group_prices import GroupPrices
+    from store_manager.services.orders.quote_terms import Promise
+    from store_manager.services.orders.repricing import Agreement
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 MAX_KEYED_CHANGES = 100
@@ -89,7 +93,7 @@ def change(
     refund: ExpectedRefund | None = None,
     key: IdempotencyKey | None = None,
 ) -> Order:
-    """Give a confirmed order exactly these items, and return it. Additional units without a price get the present one.
+    """Give a confirmed order exactly these items, and return it. Additional units get prices as in `plan`.
 
     `discounts` replace those of the order; their `line` is an index of `items`. The order keeps its tax rates.
     It keeps its promotions too, unless `apply_promotions` or `codes` say otherwise.
@@ -100,16 +104,17 @@ def change(
     """
 
     def step(order: Order) -> Order | None:
-        planned = plan(order, items, timezone, discounts=discounts, apply_promotions=apply_promotions, codes=codes)
+        agreed = repricing.read_agreement(order)
+        planned = _plan(agreed, items, timezone, discounts, _choose_promotions(order, apply_promotions, codes))
         baskets.check_total(planned, expected_total)
         _check_deposits(order, planned.head.order_total, refund, key)
-        extended = discount_limits.find_extended_discounts(order, planned) if discounts is None else []
+        extended = discount_limits.find_extended_discounts(agreed, planned) if discounts is None else []
         if extended:
             require_price_change("increase a discount or its share of the price, or move it to other goods")
             planned = discount_limits.sign(planned, extended, callers.caller_name())
         if discount_limits.extends_withdrawn_exemption(order, planned):
             require_price_change("add units under a tax exemption that the customer no longer has")
-        if extension := promotion_lines.describe_extension(order, planned):
+        if extension := promotion_lines.describe_extension(order, planned, agreed.promise):
             require_price_change(extension)
         if _content_of(planned) == _content_of(order):
             return order
@@ -271,24 +276,42 @@ def plan(
     """Return the order with the wanted units, promotions and discounts, priced again. Nothing is written.
 
     Units that the order has keep their price, and additional ones get the item's price or the present one.
+    Those that the order's quote still has room for get the quote's.
     `change` explains the discounts and promotions. A `new_product` counts as on sale, even if it is not stored yet.
     """
     asked = _choose_promotions(order, apply_promotions, codes)
+    return _plan(repricing.read_agreement(order), items, timezone, discounts, asked, new_product)
+
+
+def _plan(
+    agreed: Agreement,
+    items: list[Item],
+    timezone: tzinfo,
+    discounts: Sequence[Discount] | None,
+    asked: promotion_lines.Asked | None,
+    new_product: Product | None = None,
+) -> Order:
+    order = agreed.order
     pricing_by_product = _read_pricing_by_product(order)
     for number, item in enumerate(items):
         if item.product_id in pricing_by_product:
             baskets.check_unit(number, item, pricing_by_product[item.product_id].unit)
     lines, additions = _keep_units(order, items)
-    terms = order.terms
+    terms, groups = order.terms, agreed.find_group_prices(lines, asked)
     if additions:
-        lines, terms = _add_units(order, lines, items, additions, timezone, new_product)
+        found = _find_products(order, items, list(additions.values()), new_product)
+        baskets.check_items(additions.items(), found)
+        added = _take_from_quote(agreed.promise, lines, list(additions.values()), found)
+        lines, terms = _add_units(order, lines, added, found, timezone, groups)
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=order.head.status)
-    terms = replace(terms, discounts=_choose_discounts(order, discounts, items, lines))
-    planned = repricing.price(order, lines, terms, asked)
+    terms = replace(terms, discounts=_choose_discounts(agreed, discounts, items, lines))
+    if discounts is not None and agreed.promise:
+        agreed = replace(agreed, promise=agreed.promise.without_discounts())
+    planned = repricing.price(agreed, lines, terms, asked, groups)
     if discounts is not None:
-        baskets.check_discounts(planned)
+        baskets.check_discounts(planned, len(discounts))
     return planned
 
 
@@ -302,22 +325,40 @@ def _read_pricing_by_product(order: Order) -> dict[UUID, LinePricing]:
     return by_product
 
 
+def _take_from_quote(
+    promise: Promise | None, kept_lines: list[OrderRow], additions: list[Item], found: Mapping[UUID, Product]
+) -> list[Item]:
+    """Return the additional items, with the price of the order's quote for the units that this still has room for."""
+    if promise is None:
+        return additions
+    left, added = promise.allot(kept_lines).count_left(), []
+    for item in additions:
+        missing = item.quantity
+        for number, quoted in enumerate(promise.quote.lines):
+            fits = quoted_baskets.fits(item, quoted) and quoted.has_measure_of(found[item.product_id])
+            if fits and (units := min(missing, left[number])):
+                added.append(replace(item, quantity=units, price=quoted.unit_price))
+                left[number] -= units
+                missing -= units
+        if missing:
+            added.append(replace(item, quantity=missing))
+    return added
+
+
 def _add_units(
     order: Order,
     kept_lines: list[OrderRow],
-    items: list[Item],
-    additions: dict[int, Item],
+    additions: list[Item],
+    found: Mapping[UUID, Product],
     timezone: tzinfo,
-    new_product: Product | None,
+    groups: GroupPrices,
 ) -> tuple[list[OrderRow], Terms]:
     """Return the lines with the additional units, and the order's terms with the taxes that these bring.
 
-    Raises `RequestInvalid` for a closed location, and as `_find_products` and `baskets.check_items`.
+    Raises `RequestInvalid` for a closed location.
     """
     head = order.head
     locations.resolve(order.location)
-    found = _find_products(order, items, list(additions.values()), new_product)
-    baskets.check_items(additions.items(), found)
     # An order with tax rates keeps its exemptions. Only one without needs those of its customer.
     customer = user_rows.find(head.user_id) if head.user_id and not order.terms.rates else None
     kept_exemptions = order.terms.exempt_from if order.terms.rates else ()
@@ -326,7 +367,7 @@ def _add_units(
     )
     pricing_by_product = _read_pricing_by_product(order)
     lines = list(kept_lines)
-    for item in additions.values():
+    for item in additions:
         product = found[item.product_id]
         # An order reserves all its units of a product or none, even if `tracked` has changed since.
         former = pricing_by_product.get(product.pack_of or item.product_id)
@@ -335,16 +376,16 @@ def _add_units(
         product = product.at(order.location)
         taxes = rates[item.product_id]
         new_line = baskets.build_line(head.order_id, len(lines), product, item, taxes, at=clocks.now(), found=found)
-        _add(lines, new_line, head.currency)
+        _add(lines, new_line, head.currency, groups)
     return lines, _merge_terms(order.terms, present_terms)
 
 
 def _choose_discounts(
-    order: Order, discounts: Sequence[Discount] | None, items: list[Item], lines: list[OrderRow]
+    agreed: Agreement, discounts: Sequence[Discount] | None, items: list[Item], lines: list[OrderRow]
 ) -> tuple[Discount, ...]:
     """Return the new discounts on their lines. With None, return the order's, except those on lines without units."""
     if discounts is None:
-        return tuple(kept for kept in order.terms.discounts if kept.line is None or lines[kept.line].quantity)
+        return tuple(kept for kept in agreed.discounts if kept.line is None or lines[kept.line].quantity)
     return tuple(_on_line(discount, number, items, lines) for number, discount in enumerate(discounts))
 
 
@@ -434,10 +475,11 @@ def _merge_terms(terms: Terms, present: Terms) -> Terms:
     return replace(terms, rates=present.rates | terms.rates, shop_version=present.shop_version)
 
 
-def _add(lines: list[OrderRow], new: OrderRow, currency: str) -> None:
-    """Add the units of a new line to one with its product, price, taxes and note, to an empty one, or as they are."""
+def _add(lines: list[OrderRow], new: OrderRow, currency: str, groups: GroupPrices) -> None:
+    """Add the units of a new line to one with the same goods, terms and note, to an empty one, or as they are."""
     of_product = [line for line in lines if line.as_sold.product_id == new.as_sold.product_id]
-    if same := next((line for line in of_product if line.quantity and _key_of(line) == _key_of(new)), None):
+    open_lines = (line for line in of_product if line.quantity and groups.takes_more(line.line))
+    if same := next((line for line in open_lines if _key_of(line) == _key_of(new)), None):
         lines[same.line] = _join(same, new, currency)
     elif empty := next((line for line in of_product if not line.quantity), None):
         lines[empty.line] = new.replace(line=empty.line)

@@ -120,8 +120,10 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
             found[item.product_id] = _stand_in(item.product_id, product)
     order = baskets.build_order(basket, order_id, stamp.at, found, user, allows_unknown_cards=True)
     flags += _flag_unknown_cards(order)
-    flags += _compare_discounts(order, sale, first=len(basket.quoted_discounts))
-    flags += promotion_lines.list_flags(order, found, basket.promotions, trusted_at, baskets.price)
+    order, quoted_discounts = offline_quotes.compare(basket, order, flags)
+    flags += _compare_discounts(order, sale, first=quoted_discounts)
+    if basket.promotions and (offering := baskets.find_offering(basket, order.head, found)):
+        flags += promotion_lines.list_flags(order, offering, basket.promotions.codes, trusted_at, baskets.price)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
         flags += _flag_missing_methods(payments)

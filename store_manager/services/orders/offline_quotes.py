@@ -32,16 +32,32 @@ def apply(basket: Basket, now: datetime, flags: list[Flag]) -> Basket:
     except QuoteStateConflict, ReferenceInvalid, RequestInvalid, OperationNotAllowed:
         flags.append(_flag(basket.quote.quote_id))
         return replace(basket, quote=None)
-    if not basket.discounts:
-        return quoted
-    promised = {one.line: one for one in quoted.quoted_discounts}
-    kept = []
-    for discount in basket.discounts:  # those of the quote come first
-        limit = promised.pop(discount.line, None)
+    if basket.discounts and quoted.promise:
+        return replace(quoted, promise=quoted.promise.without_discounts())
+    return quoted
+
+
+def compare(basket: Basket, order: Order, flags: list[Flag]) -> tuple[Order, int]:
+    """Return the sale with the quote's author on the quote's discounts, which come first, and how many these are.
+
+    This adds a flag if the store would have refused the quote's offers to further units.
+    """
+    if basket.promise is None:
+        return order, 0
+    try:
+        quoted_baskets.check_savings(basket, order)
+    except OperationNotAllowed:
+        flags.append(_flag(order.head.quote_id))
+    promised = replace(basket.promise, replaced_discounts=frozenset()).list_discounts(order.lines)
+    limits = {one.line: one for one in promised}
+    signed = []
+    for discount in order.terms.discounts:
+        limit = limits.pop(discount.line, None)
         if limit is None or discount.amount is None or discount.amount > (limit.amount or 0):
             break
-        kept.append(replace(discount, by=limit.by))
-    return replace(quoted, quoted_discounts=kept, discounts=basket.discounts[len(kept) :])
+        signed.append(replace(discount, by=limit.by))
+    terms = replace(order.terms, discounts=(*signed, *order.terms.discounts[len(signed) :]))
+    return order.replace(terms=terms.encode()), len(signed)
 
 
 def claim(order: Order) -> list[Flag]:

@@ -1,52 +1,41 @@
 """Gives the lines of an order the savings of promotions. `baskets.price` then deducts them.
 
-An order keeps the promotions and the customer group of the time at which it was placed. An offline sale keeps the
-savings that its till gave.
+An order keeps the promotions of the time at which it was placed. An offline sale keeps the savings that its till gave.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from fractions import Fraction
-from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.errors import NotFound, RequestInvalid
-from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import AppliedPromotion, Flag, FlagKind, read_pricing
 from store_manager.money import ZERO, round_amount
-from store_manager.services.indexes import group_savings
+from store_manager.services.orders import barred_offers
+from store_manager.services.orders.quote_terms import GivenSaving
 from store_manager.services.shop import kits, promotions, savings, shop
 from store_manager.services.shop.contenders import Budget
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping, Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from datetime import datetime
     from decimal import Decimal
 
     from store_manager.models.order_money import Terms
     from store_manager.models.orders import Order, OrderRow
-    from store_manager.models.products import Product
     from store_manager.models.shop import Promotion
+    from store_manager.services.orders.barred_offers import Units
+    from store_manager.services.orders.offerings import Offering
+    from store_manager.services.orders.quote_terms import Promise
     from store_manager.services.shop.savings import Offer
     from store_manager.services.shop.values import Shop
 
     _Price = Callable[[Sequence[OrderRow], Terms, str], Order]
-
-
-class GivenSaving(NamedTuple):
-    """What an offline till took off a line. Its `name` counts only if the promotion has been deleted."""
-
-    promotion_id: UUID
-    line: int
-    amount: Decimal
-    name: str = "Promotion"
 
 
 @dataclass(frozen=True)
@@ -55,12 +44,6 @@ class Asked:
 
     codes: Sequence[str] = ()
     given: Sequence[GivenSaving] | None = None
-    kept: Mapping[int, Sequence[GivenSaving]] = field(default_factory=dict)
-    """The lines whose savings a saved quote has fixed. No other promotion applies to them, or counts their units."""
-
-    def list_kept(self) -> list[GivenSaving]:
-        """Return the savings of all these lines."""
-        return [saving for of_line in self.kept.values() for saving in of_line]
 
 
 _ByLine = dict[int, dict[str, "Decimal"]]
@@ -77,54 +60,42 @@ def require_codes(codes: Sequence[str], at: datetime, location: str, settings: S
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
 
 
-def apply(
-    asked: Asked | None,
-    settings: Shop,
-    head: OrderRow,
-    lines: Sequence[OrderRow],
-    terms: Terms,
-    *,
-    found: Mapping[UUID, Product],
-    price: _Price,
-) -> tuple[list[OrderRow], Terms]:
-    """Return the lines and terms of an order with the savings that are asked for, in place of any others.
+def find_running(asked: Asked, settings: Shop, at: datetime, location: str, promise: Promise | None) -> list[Offer]:
+    """Return the offers of a time (naive UTC) and a location for any customer, with the asked codes and the quote's."""
+    return promotions.find_running(settings, at, location, [*asked.codes, *(promise.codes if promise else ())])
 
-    `head` has the order's time, currency and group, and `found` its products. `price` is `baskets.price`.
-    """
-    if asked is None:
-        return remove(lines, terms)
-    offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes, head.customer_group)
-    if asked.given is None:
-        by_line = _compute(lines, terms, found, offers, head.currency, asked=asked, price=price)
-    else:
-        by_line = _add_up(asked.given, lines, head.currency)
-    applied = _list_applied(settings, offers, asked.given or asked.list_kept(), by_line, lines)
-    return _with_savings(lines, by_line), replace(terms, promotions=applied, promotions_version=settings.version)
+
+def apply(
+    offering: Offering, lines: Sequence[OrderRow], terms: Terms, currency: str, price: _Price
+) -> tuple[list[OrderRow], Terms]:
+    """Return the lines and terms of an order with these offers in place of any others. `price` is `baskets.price`."""
+    by_line, _ = _compute(offering, lines, terms, currency, price)
+    given = offering.given
+    if given is not None:
+        by_line = _add_up(given, lines, currency)
+    named = [*(offering.promise.list_savings() if offering.promise else ()), *(given or ())]
+    applied = _list_applied(offering, named, by_line, lines)
+    return _with_savings(lines, by_line), replace(
+        terms, promotions=applied, promotions_version=offering.settings.version
+    )
 
 
 def _list_applied(
-    settings: Shop, offers: Sequence[Offer], given: Sequence[GivenSaving], by_line: _ByLine, lines: Sequence[OrderRow]
+    offering: Offering, given: Sequence[GivenSaving], by_line: _ByLine, lines: Sequence[OrderRow]
 ) -> tuple[AppliedPromotion, ...]:
-    """Return the promotions that an order names: those that save on a line, have a valid code, or a till has given.
+    """Return the promotions that an order names: those that save on a line, or have a valid code.
 
     A kit is named even if it saves nothing.
-    Those of the shop come first, in the shop's order. A promotion that was deleted has the name that the till gave it.
+    Those of the shop come first, in the shop's order. One that was deleted has its name from the quote or the till.
     """
+    known = {one.promotion_id: AppliedPromotion(one.promotion_id, one.name) for one in given}
+    known |= {offer.promotion.promotion_id: _name(offer.promotion) for offer in offering.offers}
     # A valid code is named even if it saves nothing: it still counts when the items change.
-    named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
-    named |= {kit.promotion_id: _name(kit) for kit in kits.list_complete(offers, lines)}
-    for saving in given:
-        if saving.amount:
-            named[saving.promotion_id] = AppliedPromotion(saving.promotion_id, saving.name)
-    saving_ids = set[str]().union(*by_line.values())
-    of_shop = [
-        _name(promotion)
-        for promotion in settings.promotions
-        if promotion.promotion_id in named or str(promotion.promotion_id) in saving_ids
-    ]
-    for promotion in of_shop:
-        named.pop(promotion.promotion_id, None)
-    return (*of_shop, *named.values())
+    wanted = {offer.promotion.promotion_id for offer in offering.offers if offer.promotion.code}
+    wanted.update(kit.promotion_id for kit in kits.list_complete(offering.offers, lines))
+    wanted.update(map(UUID, set[str]().union(*by_line.values())))
+    of_shop = {one.promotion_id: _name(one) for one in offering.settings.promotions if one.promotion_id in wanted}
+    return (*of_shop.values(), *(one for key, one in known.items() if key in wanted and key not in of_shop))
 
 
 def remove(lines: Sequence[OrderRow], terms: Terms) -> tuple[list[OrderRow], Terms]:
@@ -136,26 +107,14 @@ def _name(promotion: Promotion) -> AppliedPromotion:
     return AppliedPromotion(promotion.promotion_id, promotion.name, promotion.code)
 
 
-def _compute(
-    lines: Sequence[OrderRow],
-    terms: Terms,
-    found: Mapping[UUID, Product],
-    offers: Sequence[Offer],
-    currency: str,
-    *,
-    asked: Asked,
-    price: _Price,
-) -> _ByLine:
-    def total_with(saved: list[savings.Saving]) -> Decimal:
-        return price(_with_savings(lines, _by_line(saved)), terms, currency).head.order_total
-
+def describe_goods(lines: Sequence[OrderRow], offering: Offering, location: str) -> dict[int, savings.Line]:
+    """Return the lines that offers can reduce, by their number."""
     goods = {}
-    for row in (line.as_sold for line in lines) if offers else ():
-        product = found.get(row.product_id)  # a gift card has none
-        if product and row.quantity and row.line not in asked.kept:
+    for row in (line.as_sold for line in lines):
+        product = offering.products.get(row.product_id)  # a gift card has none
+        if product and row.quantity:
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
-            regular = product.at(terms.location or MAIN).price if row.unit_price == product.sale_price else None
             goods[row.line] = savings.Line(
                 keys,
                 row.quantity,
@@ -163,12 +122,41 @@ def _compute(
                 sold_as.price_per,
                 bool(sold_as.unit),
                 bool(product.pack_of),
-                regular,
+                product.at(location).price if row.unit_price == product.sale_price else None,
             )
+    return goods
+
+
+def _compute(
+    offering: Offering, lines: Sequence[OrderRow], terms: Terms, currency: str, price: _Price
+) -> tuple[_ByLine, list[savings.Saving]]:
+    """Return the savings of the lines, and what the offers take of all units together.
+
+    The two differ only for a whole quote. It has the savings that it shows, unless further goods bring better ones.
+    """
+    promise, offers = offering.promise, offering.offers
+    goods = describe_goods(lines, offering, terms.location or MAIN) if offers else {}
     is_uneven = _is_uneven([lines[number] for number in goods], terms)
-    budget = Budget(context.require_time)
-    saved = savings.find_savings(goods, offers, currency, total_with if is_uneven else None, budget)
-    return _by_line(saved) | _add_up(asked.list_kept(), lines, currency)
+
+    def add_up(saved: Sequence[savings.Saving], fixed: Sequence[GivenSaving] = ()) -> _ByLine:
+        return _add_up([*fixed, *_list_amounts(saved)], lines, currency) if promise else _by_line(saved)
+
+    def total_with(by_line: _ByLine) -> Decimal:
+        return price(_with_savings(lines, by_line), terms, currency).head.order_total
+
+    def search(units: list[Units], fixed: Sequence[GivenSaving] = ()) -> list[savings.Saving]:
+        def try_out(tried: list[savings.Saving]) -> Decimal:
+            return total_with(add_up(tried, fixed))
+
+        budget = Budget(context.require_time)
+        return barred_offers.find_savings(units, offers, currency, try_out if is_uneven else None, budget)
+
+    saved = search(offering.split(lines, goods))
+    if not (promise and promise.is_whole):
+        return add_up(saved), saved
+    shown, further = promise.list_savings(), offering.list_further(lines, goods)
+    beside_quote = add_up(search(further, shown), shown)
+    return min(add_up(saved), beside_quote, key=total_with) if further else beside_quote, saved
 
 
 def _is_uneven(goods: Sequence[OrderRow], terms: Terms) -> bool:
@@ -178,7 +166,15 @@ def _is_uneven(goods: Sequence[OrderRow], terms: Terms) -> bool:
     return (taxes_count and len(taxes) > 1) or any(discount.line is not None for discount in terms.discounts)
 
 
-def _by_line(saved: list[savings.Saving]) -> _ByLine:
+def _list_amounts(saved: Sequence[savings.Saving]) -> list[GivenSaving]:
+    return [
+        GivenSaving(saving.offer.promotion.promotion_id, line, amount)
+        for saving in saved
+        for line, amount in saving.lines.items()
+    ]
+
+
+def _by_line(saved: Sequence[savings.Saving]) -> _ByLine:
     by_line = _ByLine()
     for offer, amounts, _ in saved:
         for line, amount in amounts.items():
@@ -187,7 +183,7 @@ def _by_line(saved: list[savings.Saving]) -> _ByLine:
 
 
 def _add_up(given: Sequence[GivenSaving], lines: Sequence[OrderRow], currency: str) -> _ByLine:
-    """Return the savings of a till, cut to what their lines cost."""
+    """Return savings by line, cut to what their lines cost."""
     by_line = _ByLine()
     for one in given:
         row, key, of_line = lines[one.line], str(one.promotion_id), by_line.setdefault(one.line, {})
@@ -221,67 +217,73 @@ def asked_by(order: Order) -> Asked | None:
     return None if order.terms.promotions_version is None else Asked(list(dict.fromkeys(codes)))
 
 
-def describe_extension(before: Order, after: Order) -> str | None:
-    """Say how a change of items saves more by a promotion that its customer would not get today, if it does."""
-    grown = _find_grown(before, after)
-    kept = [one for one in settings_of(after).offers if one.promotion.promotion_id in grown] if grown else []
-    if not kept:
+def describe_extension(before: Order, after: Order, promise: Promise | None) -> str | None:
+    """Say how a change of items saves more by a promotion that has ended or changed, if it does.
+
+    The offers of the order's quote are free to give what the quote promises.
+    """
+    grown = _find_grown(_count_saved(before, promise), _count_saved(after, promise))
+    offers = [one for one in settings_of(after).offers if one.promotion.promotion_id in grown] if grown else []
+    if promise:
+        grown = _find_grown(_count_saved(before), _count_saved(after))
+        exceeded = promise.allot(after.lines).list_exceeded(after.lines)
+        offers += [one for one in exceeded if one.promotion.promotion_id in grown]
+    return describe_ended(offers, after.location)
+
+
+def describe_ended(offers: Sequence[Offer], location: str) -> str | None:
+    """Say what it means to extend these offers, unless they all run unchanged at this location."""
+    if not offers:
         return None
-    settings, codes = shop.current(), [one.code for one in after.terms.promotions if one.code]
-    needs_group = any(one.customer_groups for one in settings.offers if one.promotion.promotion_id in grown)
-    group = _read_present_group(after) if needs_group else None
-    running = promotions.find_offers(settings, clocks.now(), after.location, codes, group)
+    codes = [one.promotion.code for one in offers if one.promotion.code]
+    running = promotions.find_running(shop.current(), clocks.now(), location, codes)
     same = {(one.promotion.promotion_id, one) for one in running}
-    lost = [one for one in kept if (one.promotion.promotion_id, one) not in same]
-    if needs_group and not all(one.is_for(group) for one in lost):
-        return "add units at the prices of a group that the customer no longer has"
-    return "save more, or on other products, by a promotion that has ended or changed" if lost else None
+    if all((one.promotion.promotion_id, one) in same for one in offers):
+        return None
+    return "save more, or on other products, by a promotion that has ended or changed"
 
 
-def _find_grown(before: Order, after: Order) -> set[UUID]:
-    """Return the promotions that save more or on other products, and those for groups that save on further units."""
-    saved = {one.promotion_id: one.amount for one in before.terms.promotions}
-    grown = {one.promotion_id for one in after.terms.promotions if one.amount > saved.get(one.promotion_id, ZERO)}
-    had, has = _count_reduced(before), _count_reduced(after)
-    grown |= {promotion_id for promotion_id, _ in has.keys() - had.keys()}
-    for_groups = {one.promotion_id for one in group_savings.list_promotions(after)}
-    return grown | {promotion_id for promotion_id, _ in has - had if promotion_id in for_groups}
+_Saved = dict[UUID, dict[UUID, "Decimal"]]
+"""Savings by the id of their promotion, and by that of their product."""
 
 
-def _count_reduced(order: Order) -> Counter[tuple[UUID, UUID]]:
-    """Return the units on which each promotion saves, by its id and that of their product."""
-    units = Counter[tuple[UUID, UUID]]()
-    for row in order.lines:
-        for key in read_pricing(row.pricing).savings:
-            units[UUID(key), row.as_sold.product_id] += row.quantity
-    return units
+def _count_saved(order: Order, without: Promise | None = None) -> _Saved:
+    """Return the savings of an order, except those that the offers of a quote give to its products."""
+    of_quote = {one.promotion.promotion_id for one in without.offers} if without else set()
+    saved = _Saved()
+    for row in (line.as_sold for line in order.lines):
+        for key, amount in read_pricing(row.pricing).savings.items():
+            if not (without and UUID(key) in of_quote and row.product_id in without.product_ids):
+                by_product = saved.setdefault(UUID(key), {})
+                by_product[row.product_id] = by_product.get(row.product_id, ZERO) + amount
+    return saved
 
 
-def _read_present_group(order: Order) -> str | None:
-    customer = user_rows.find(order.head.user_id) if order.head.user_id else None
-    return customer.customer_group if customer and customer.state == ResourceState.ACTIVE else None
+def _find_grown(before: _Saved, after: _Saved) -> set[UUID]:
+    """Return the promotions that save more, or on other products."""
+    return {
+        key
+        for key, now in after.items()
+        if now.keys() - before.get(key, {}).keys() or sum(now.values()) > sum(before[key].values())
+    }
 
 
 def list_flags(
-    order: Order, found: Mapping[UUID, Product], asked: Asked | None, trusted_at: datetime, price: _Price
+    order: Order, offering: Offering, codes: Sequence[str], trusted_at: datetime, price: _Price
 ) -> Iterator[Flag]:
     """Yield a flag for each line of an offline sale whose savings are not the store's, and for each invalid code.
 
     The seller chooses the time of the sale. So a promotion counts only if it also applies at `trusted_at`.
     The group is the one that the store has for the customer, whatever the till has believed.
     """
-    if asked is None:
-        return
-    settings, at, location = shop.current(), order.head.created_at, order.location
-    for code in asked.codes:
+    settings, at, location = offering.settings, order.head.created_at, order.location
+    for code in codes:
         if promotions.find_code_errors(settings, at, location, [code]):
             yield Flag(FlagKind.PROMOTION_CODE, actual=code)
-    find_offers = partial(
-        promotions.find_offers, settings, location=location, codes=asked.codes, customer_group=order.head.customer_group
-    )
-    trusted = {one.promotion.promotion_id for one in find_offers(trusted_at)}
-    offers = [one for one in find_offers(at) if one.promotion.promotion_id in trusted]
-    expected = _compute(order.lines, order.terms, found, offers, order.head.currency, asked=asked, price=price)
+    running = find_running(Asked(codes), settings, trusted_at, location, offering.promise)
+    trusted = {one.promotion.promotion_id for one in running}
+    offering = replace(offering, running=[one for one in offering.running if one.promotion.promotion_id in trusted])
+    expected, _ = _compute(offering, order.lines, order.terms, order.head.currency, price)
     for row in order.lines:
         own, booked = expected.get(row.line, {}), read_pricing(row.pricing).savings
         if own != booked:

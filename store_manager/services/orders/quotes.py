@@ -6,6 +6,7 @@ import re
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
+from math import prod
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
@@ -18,24 +19,42 @@ from store_manager.errors import Contended, QuoteNotFound, field_error
 from store_manager.models import changes, invoices
 from store_manager.models.claims import ResourceState
 from store_manager.models.parties import Party
-from store_manager.models.quotes import KEPT_DAYS, NUMBER_PREFIX, QuotedLine, QuotedSaving, QuoteStatus, SavedQuote
+from store_manager.models.quotes import (
+    KEPT_DAYS,
+    NUMBER_PREFIX,
+    QuotedLine,
+    QuotedSaving,
+    QuotedTerms,
+    QuoteStatus,
+    SavedQuote,
+)
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.customers.users import find_users
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.money import bookings
-from store_manager.services.orders import baskets, invoice_contents, numbers, quote_claims, quoted_baskets
+from store_manager.services.orders import (
+    baskets,
+    invoice_contents,
+    numbers,
+    promotion_lines,
+    quote_claims,
+    quoted_baskets,
+)
 from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import currencies, locations, shop
+from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import fold
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
     from datetime import date, datetime, tzinfo
     from uuid import UUID
 
-    from store_manager.models.orders import Order, OrderLine
+    from store_manager.models.orders import Order, OrderLine, OrderRow
+    from store_manager.models.products import Product
+    from store_manager.models.shop import Promotion
     from store_manager.services.orders.baskets import Basket
     from store_manager.services.orders.quote_claims import QuoteState
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -45,6 +64,9 @@ MAX_CUSTOMERS = 200
 
 MAX_REASON_LENGTH = 100
 """That of a discount, which the reason of a quote becomes."""
+
+PERCENT_PLACES = 6
+"""Of several percents together. The till computes with ten."""
 
 INDEXED = IndexedResource("quotes", SavedQuote, quote_rows.find, quote_rows.find_many)
 INDEXED.listing(
@@ -72,9 +94,13 @@ def save(wanted: NewQuote, key: IdempotencyKey | None = None) -> SavedQuote:
     quote_id = key.resource_id if key else uuid4()
     if basket.quote:
         basket = quoted_baskets.apply(basket, basket.quote, now, replaced_by=quote_id)
-    order = baskets.draft(basket, quote_id, now).order
+    order, found = baskets.draft(basket, quote_id, now)
+    quoted_baskets.check_savings(basket, order)
     timezone = locations.timezone_of(order.location, basket.timezone)
     quote = _build(order, _choose_last_day(wanted, clocks.day_of(now, timezone)), timezone)
+    if upgrades.is_finished():
+        quote.promotions = _list_promotions(basket, order, found) or None
+        quote.line_terms = [_build_terms(basket, line.as_sold, found) for line in order.lines]
     quote.request_digest = key.digest if key else None
     currencies.fix(quote.currency)
     with outcomes.preparing():
@@ -138,6 +164,30 @@ def _build(order: Order, last_day: date, timezone: tzinfo) -> SavedQuote:
         version=1,
         change_id=uuid4(),
     )
+
+
+def _list_promotions(basket: Basket, order: Order, found: Mapping[UUID, Product]) -> list[Promotion]:
+    """Return the promotions by which any quantity of an order's goods is priced."""
+    offering = baskets.find_offering(basket, order.head, found)
+    if offering is None:
+        return []
+    goods = promotion_lines.describe_goods(order.lines, offering, order.location)
+    return [offer.promotion for offer in offering.list_common(order.lines, goods)]
+
+
+def _build_terms(basket: Basket, row: OrderRow, found: Mapping[UUID, Product]) -> QuotedTerms:
+    """Return the terms of a line. One from the quote that is replaced keeps its terms, with the further percents."""
+    product = found[row.product_id]
+    regular_price = product.price if row.unit_price == product.sale_price else None
+    terms = QuotedTerms(percent=ZERO, category=product.category, family=product.family, regular_price=regular_price)
+    if basket.promise and (former := basket.promise.quote.line_terms):
+        terms = next((former[one.quote_line] for one in basket.promise.shares if one.line == row.line), terms)
+    percents = [
+        terms.percent,
+        *(one.percent for one in basket.discounts if one.percent and one.line in (None, row.line)),
+    ]
+    left = prod(1 - percent / 100 for percent in percents)
+    return QuotedTerms(**dict(terms.items()) | {"percent": round(100 - 100 * left, PERCENT_PLACES)})
 
 
 def _join_reasons(reasons: list[str]) -> str | None:

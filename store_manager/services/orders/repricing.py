@@ -2,16 +2,54 @@
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
+from dataclasses import dataclass, replace
+from decimal import Decimal
 from typing import TYPE_CHECKING
+from uuid import UUID
 
 from store_manager.dao import products as product_rows
-from store_manager.services.orders import baskets, promotion_lines, quoted_baskets
+from store_manager.dao import quotes as quote_rows
+from store_manager.models.order_money import read_pricing
+from store_manager.money import share
+from store_manager.services.orders import baskets, group_prices, promotion_lines, quote_terms
+from store_manager.services.orders.offerings import Offering
+from store_manager.services.orders.quote_terms import GivenSaving
+from store_manager.services.shop import promotions, shop
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
 
-    from store_manager.models.order_money import Terms
+    from store_manager.models.order_money import Discount, Terms
     from store_manager.models.orders import Order, OrderRow
+    from store_manager.services.orders.group_prices import GroupPrices
+    from store_manager.services.orders.promotion_lines import Asked
+    from store_manager.services.orders.quote_terms import Promise
+
+
+@dataclass(frozen=True)
+class Agreement:
+    """An order with the promise of its quote, if it has one, and its `discounts` without those of the quote."""
+
+    order: Order
+    promise: Promise | None
+    discounts: Sequence[Discount]
+
+    def find_group_prices(self, kept_lines: Sequence[OrderRow], asked: Asked | None) -> GroupPrices:
+        """Return the offers for groups that these of its lines get, and further goods."""
+        if asked is None:
+            return group_prices.NONE
+        settings = promotion_lines.settings_of(self.order)
+        return group_prices.of_order(self.order, kept_lines, settings, self.promise.offers if self.promise else ())
+
+
+def read_agreement(order: Order) -> Agreement:
+    """Return what was agreed for an order. If a restore has lost its quote, the quote's discounts are plain amounts."""
+    quote = quote_rows.find(order.head.quote_id) if order.head.quote_id else None
+    if quote is None:
+        return Agreement(order, None, order.terms.discounts)
+    promise = quote_terms.promise_of(quote, promotion_lines.settings_of(order))
+    return Agreement(order, *promise.recognize(order.lines, order.terms.discounts))
 
 
 def with_quantities(order: Order, quantities: Mapping[int, int]) -> Order:
@@ -19,16 +57,64 @@ def with_quantities(order: Order, quantities: Mapping[int, int]) -> Order:
 
     A quantity counts as `OrderRow.quantity` does. A line that is not named keeps its units.
     """
+    agreement, asked = read_agreement(order), promotion_lines.asked_by(order)
     lines = [row.replace(quantity=quantities.get(row.line, row.quantity)) for row in order.lines]
-    return price(order, lines, order.terms, promotion_lines.asked_by(order))
+    terms = replace(order.terms, discounts=tuple(agreement.discounts))
+    return price(agreement, lines, terms, asked, agreement.find_group_prices(lines, asked))
 
 
-def price(order: Order, lines: list[OrderRow], terms: Terms, asked: promotion_lines.Asked | None) -> Order:
-    """Return the order with these lines and terms, and the savings of its quote and of its promotions."""
-    if asked or order.terms.promotions_version is not None:
-        sold = product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
-        if asked:
-            asked = quoted_baskets.keep_savings_in_change(order, asked, lines, terms, sold)
-        settings = promotion_lines.settings_of(order)
-        lines, terms = promotion_lines.apply(asked, settings, order.head, lines, terms, found=sold, price=baskets.price)
-    return baskets.price(lines, terms, order.head.currency)
+def price(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Asked | None, groups: GroupPrices) -> Order:
+    """Return the order with these lines and terms, which lack the discounts of its quote.
+
+    The same units with the same codes keep their savings, whatever rule or till has given them.
+    """
+    order, head = agreement.order, agreement.order.head
+    promise = agreement.promise.allot(lines) if agreement.promise else None
+    if asked is None:
+        if order.terms.promotions_version is not None:
+            lines, terms = promotion_lines.remove(lines, terms)
+        return baskets.price_with_offers(lines, terms, head.currency, None, promise)
+    if _has_same_codes(order, asked) and _count_units(lines) == _count_units(order.lines):
+        if [row.quantity for row in lines] == [row.quantity for row in order.lines]:
+            return baskets.price_with_offers(lines, terms, head.currency, None, promise)
+        asked = replace(asked, given=_share_savings(order, lines))
+    sold = shop.name_categories(product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}))
+    settings = promotion_lines.settings_of(order)
+    running = promotion_lines.find_running(asked, settings, head.created_at, order.location, promise)
+    offering = Offering(settings, sold, running, groups, promise, asked.given)
+    return baskets.price_with_offers(lines, terms, head.currency, offering, promise)
+
+
+def _has_same_codes(order: Order, asked: Asked) -> bool:
+    kept = promotion_lines.asked_by(order)
+    return kept is not None and set(kept.codes) == set(map(promotions.clean_code, asked.codes))
+
+
+_Goods = tuple[UUID, Decimal, str | None]
+"""A product, its price, and the `pricing` of its line. A line that a note has split off has that of its origin."""
+
+
+def _goods_of(row: OrderRow) -> _Goods:
+    return row.product_id, row.unit_price, row.pricing
+
+
+def _count_units(lines: Sequence[OrderRow]) -> Counter[_Goods]:
+    units = Counter[_Goods]()
+    for row in lines:
+        units[_goods_of(row)] += row.quantity
+    return units
+
+
+def _share_savings(order: Order, lines: Sequence[OrderRow]) -> list[GivenSaving]:
+    """Return the order's savings for the same units on other lines."""
+    saved: dict[tuple[_Goods, str], Decimal] = defaultdict(Decimal)
+    for row in order.lines:
+        for key, amount in read_pricing(row.pricing).savings.items():
+            saved[_goods_of(row), key] += amount
+    names = {str(one.promotion_id): one.name for one in order.terms.promotions}
+    given = []
+    for (goods, key), amount in saved.items():
+        heirs = [row for row in lines if _goods_of(row) == goods]
+        parts = share(amount, [Decimal(row.quantity) for row in heirs], order.head.currency)
+        given += [GivenSaving(UUID(key), row.line, part, names[key]) for row, part in zip(heirs, parts, strict=True)]
+    return given

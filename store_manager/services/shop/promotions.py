@@ -18,7 +18,7 @@ from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
 from store_manager.models.changes import CHANGED, CREATED, DELETED, PROMOTION, Change
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
-from store_manager.models.shop import CUSTOMER_GROUP, EACH, GROUP, SPEND, TIERS, Promotion, PromotionPart, PromotionStep
+from store_manager.models.shop import EACH, GROUP, SPEND, TIERS, Promotion, PromotionPart, PromotionStep
 from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
@@ -112,17 +112,13 @@ def clean_code(typed: str) -> str:
     return normalization.normalize_category(typed).replace(" ", "")
 
 
-def find_offers(
-    settings: Shop, at: datetime, location: str, codes: Iterable[str] = (), customer_group: str | None = None
-) -> list[Offer]:
-    """Return the promotions that apply at a time (naive UTC) and a location, with these typed codes, to a group."""
+def find_running(settings: Shop, at: datetime, location: str, codes: Iterable[str] = ()) -> list[Offer]:
+    """Return the promotions of a time (naive UTC) and a location, with these typed codes, for any customer."""
     unlocked = {None, *map(clean_code, codes)}
-    customer_group = former_names.follow(settings.renamings, CUSTOMER_GROUP, customer_group, at)
     return [
         offer
         for offer in settings.offers
         if offer.promotion.code in unlocked and not _find_obstacle(offer.promotion, at, location)
-        if offer.is_for(customer_group)
     ]
 
 

@@ -25,6 +25,8 @@ WAITING = {
     "type:name_change": {"subject", "former", "name", "ended_at", "request_id", "request_digest"},
     "type:entry_link": {"entry", "purpose", "order_id", "is_late"},
     "gift_cards": {"counterpart_id", "paid_order_ids"},
+    "quotes": {"promotions", "line_terms"},
+    "type:quoted_terms": {"percent", "category", "family", "regular_price"},
     "missing_credit_notes": {"scope", "order_id", "entry", "listed_at", "waived_at"},
     "type:invoice_line": {"destination"},
     "type:destination": {"name", "street", "postcode", "city", "province", "country", "printed"},

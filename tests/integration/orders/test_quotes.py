@@ -76,7 +76,7 @@ def test_a_part_gets_its_share_of_the_discount_and_further_units_have_todays_pri
     assert prices_of(sale) == [("10.37", Decimal("0.67")), ("10.37", Decimal("0.33")), ("15.00", 0)]
 
 
-def test_an_ended_promotion_holds_only_for_the_whole_quote(api, request):
+def test_an_ended_promotion_holds_for_the_quoted_units_and_a_later_one_only_for_further_units(api, request):
     request.addfinalizer(remove_promotions)
     lamp = product()
     third_free = {"kind": "group", "parts": [{"count": 3, "products": [lamp]}], "percent": 100, "discounted": 1}
@@ -87,14 +87,14 @@ def test_an_ended_promotion_holds_only_for_the_whole_quote(api, request):
     sale = api.sell(item(lamp, 3), item(lamp, 1), quote_id=whole, apply_promotions=True)
     assert prices_of(sale) == [("10.37", Decimal("10.37")), ("10.37", Decimal("1.04"))]
     assert {one["name"] for one in sale["promotions"]} == {"Third free", "Tenth"}
-    assert prices_of(api.sell(item(lamp, 1), quote_id=part, apply_promotions=True)) == [("10.37", Decimal("1.04"))]
+    assert prices_of(api.sell(item(lamp, 1), quote_id=part, apply_promotions=True)) == [("10.37", 0)]
 
 
 def promote(percent, *products):
     return {"name": f"{percent} off", "starts_at": None, "kind": "each", "percent": percent, "products": products}
 
 
-def test_a_later_promotion_never_adds_to_the_discount_or_the_lower_price_of_a_quote(api, request):
+def test_a_later_promotion_never_adds_to_the_terms_of_a_quote(api, request):
     request.addfinalizer(remove_promotions)
     dented, cheap, plain = (product("100.00") for _ in range(3))
     half = {"percent": 50, "line": 0, "reason": "Dent"}
@@ -103,16 +103,16 @@ def test_a_later_promotion_never_adds_to_the_discount_or_the_lower_price_of_a_qu
     api.post("/promotions", promote(50, dented, cheap, plain))
     part = [item(dented, 1), item(cheap, 1), item(plain, 1)]
     sale = api.sell(*part, quote_id=for_sale, apply_promotions=True)
-    assert prices_of(sale) == [("100.00", 50), ("60.00", 0), ("100.00", 50)]
+    assert prices_of(sale) == [("100.00", 50), ("60.00", 0), ("100.00", 0)]
     whole = [item(dented, 2), item(cheap, 2), item(plain, 2)]
     path = f"/orders/{api.place(*whole, quote_id=for_order)['order_id']}/items"
     order = api.call("PUT", path, items=whole, apply_promotions=True)
     assert prices_of(order) == [("100.00", 100), ("60.00", 0), ("100.00", 0)]
-    order = api.call("PUT", path, items=[*whole[:2], item(plain, 1)])
+    order = api.call("PUT", path, items=[*whole[:2], item(plain, 3)])
     assert prices_of(order) == [("100.00", 100), ("60.00", 0), ("100.00", 50)]
 
 
-def test_an_order_keeps_the_ended_promotion_of_its_quote_while_it_has_all_of_the_quote(api, request):
+def test_an_order_keeps_the_ended_promotion_of_its_quote(api, request):
     request.addfinalizer(remove_promotions)
     mower, oil = product("1000.00"), product()
     api.post("/promotions", promote(20, mower))
@@ -128,7 +128,7 @@ def test_an_order_keeps_the_ended_promotion_of_its_quote_while_it_has_all_of_the
     order = api.call("PUT", path, items=[item(mower, 1, note="Red"), item(mower, 1, note="Blue")])
     assert [discount for _, discount in prices_of(order) if discount] == [200, 200]
     order = api.call("PUT", path, items=[item(mower, 1, note="Red")])
-    assert prices_of(order)[0] == ("1000.00", 100)
+    assert prices_of(order)[0] == ("1000.00", 200)
 
 
 def test_a_swap_leaves_the_quote_used_and_a_refund_frees_it(api):

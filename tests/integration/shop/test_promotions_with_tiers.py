@@ -156,7 +156,7 @@ def test_a_tier_counts_across_the_lines_of_an_order_and_ends_when_pieces_go(api,
     assert (put(3), logged_for(api, order), audit(order)) == ([], set(), [])
 
 
-def test_an_order_keeps_its_group_but_a_clerk_adds_nothing_once_the_customer_has_lost_it(api, monkeypatch):
+def test_an_order_keeps_the_price_of_a_lost_group_only_for_the_units_that_it_has(api, monkeypatch):
     def put(*items, **body):
         with monkeypatch.context() as clerk:
             as_clerk(clerk)
@@ -169,14 +169,13 @@ def test_an_order_keeps_its_group_but_a_clerk_adds_nothing_once_the_customer_has
     assert logged_for(api, order) == {"2.18", "3.22"}
 
     set_group(api, user_id, "Pro")
-    for items in ([dear | {"quantity": 4}, cheap], [one(dear), cheap | {"quantity": 2}]):
-        assert "group that the customer no longer has" in put(*items, status=403)["detail"]
+    assert saved_by(put(dear | {"quantity": 4}, cheap | {"quantity": 2})) == [("Trade price", "3.22")]
     assert pick(put(dear, cheap), "customer_group discount") == ("Trade", "2.18")
     api.call("PATCH", f"/promotions/{trade['promotion_id']}", customer_groups=["Pro"])  # the group was only renamed
     assert put(dear | {"quantity": 4})["discount"] == "4.15"
 
     set_group(api, user_id, None)
-    assert api.on(order, "items", "PUT", items=[dear | {"quantity": 5}])["discount"] == "5.19"
+    assert api.on(order, "items", "PUT", items=[dear | {"quantity": 5}])["discount"] == "4.15"
     assert pick(api.on(order, "repeat"), "customer_group promotions") == (None, [])
     deposit = api.on(order, "payment", method="CARD", amount="30.00")
     shrunk = api.on(order, "changes", items=[one(dear)], refund=str(Decimal(deposit["paid"]) - Decimal("10.73")))
@@ -203,7 +202,7 @@ def test_naming_a_customer_changes_no_price_and_a_clerk_passes_no_trade_price_on
     monkeypatch.undo()
     assert api.on(reduced, "customer", "PUT", **replacement)["total"] == reduced["total"]
     as_clerk(monkeypatch)
-    api.on(reduced, "items", "PUT", items=[tool | {"quantity": 2}], status=403)
+    assert api.on(reduced, "items", "PUT", items=[tool | {"quantity": 2}])["discount"] == reduced["discount"]
 
 
 def test_the_refund_of_a_swap_pays_for_a_repeated_order_at_the_customers_price(api):
@@ -270,7 +269,7 @@ def test_a_web_shop_gets_the_trade_price_only_for_a_customer_whom_the_staff_have
         order = web.place(item, **ASKED, user_id=user_id)
         assert saved_by(order) == [("Trade price", "1.04")]
         set_group(owner, user_id, None)
-        web.on(order, "items", "PUT", items=[item | {"quantity": 2}], status=403)
+        assert saved_by(web.on(order, "items", "PUT", items=[item | {"quantity": 2}])) == saved_by(order)
 
 
 def test_a_unit_price_for_a_category_skips_a_pack(api):

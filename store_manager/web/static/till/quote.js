@@ -9,7 +9,7 @@ import { date, money, today } from "../ui/formats.js";
 import { Action } from "../ui/notice.js";
 import { h, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { isQuoted, isWholeQuote } from "./basket/quoted.js";
+import { isQuoted } from "./basket/quoted.js";
 import { refresh, summaryOf } from "./checkout.js";
 import { useCustomerChoice } from "./customer-dialogs.js";
 import { iconButton } from "./icons.js";
@@ -140,19 +140,17 @@ function OfflineQuote({ till, onClose }) {
 
 /** The line among a basket's sums that names its quote, with the quote's discounts. @param {Pick<Props, "till">} props */
 export function QuoteFigure({ till: { cart, places } }) {
-  const { quote } = cart.basket;
+  const { order } = cart.basket;
+  const quote = order ? order.quote : cart.basket.quote;
   if (!quote) {
     return null;
   }
   const discount = cart.priced.quoted.reduce((total, { amount }) => total + amount, 0n);
-  return [
-    h(
-      "p",
-      { class: "figure" },
-      h("span", null, quoteTitle(quote)),
-      !cart.isPaying && iconButton("close", t("drop"), () => cart.dropQuote()),
-      discount > 0n && h("span", { class: "number" }, money(`-${toDecimal(discount, places)}`)),
-    ),
-    quote.savings.length > 0 && !isWholeQuote(cart.basket) && h("p", { class: "soft small" }, t("partly_taken")),
-  ];
+  return h(
+    "p",
+    { class: "figure" },
+    h("span", null, quoteTitle(quote)),
+    !(cart.isPaying || order) && iconButton("close", t("drop"), () => cart.dropQuote()),
+    discount > 0n && h("span", { class: "number" }, money(`-${toDecimal(discount, places)}`)),
+  );
 }

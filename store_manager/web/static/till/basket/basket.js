@@ -5,9 +5,10 @@ import { pointsOf, taxOf } from "../../shared/tax-parts.js";
 import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { kitsIn } from "./kits.js";
+import { offeringOf, savingsOfBasket, takesMore } from "./offerings.js";
 import { price } from "./pricing.js";
-import { checkCode, findNextStep, offersOf } from "./promotions.js";
-import { fillQuote, isQuoted, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
+import { findNextStep } from "./promotions.js";
+import { countLeft, fillQuote, isQuoted, promiseOf, quotedDiscounts, quoteFields } from "./quoted.js";
 import { percentOf, rateOf } from "./shares.js";
 import { isMoney } from "./tenders.js";
 
@@ -23,6 +24,8 @@ import { isMoney } from "./tenders.js";
  * @property {string} [priceBefore] The price that the line showed before it changed.
  * @property {number} [quoteLine] The line of the basket's quote whose price it has. It never has more units than that line.
  * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
+ * @property {number} [orderLine] Likewise: the line of the order that has its units.
+ * @property {string[]} [groupOffers] Likewise: the ids of the promotions for groups that it gets.
  *
  * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string, isOfOrder?: boolean}} Discount
  *   `isOfOrder` marks one that an order had before its change.
@@ -39,10 +42,12 @@ import { isMoney } from "./tenders.js";
  * @property {Record<string, string>} rates
  * @property {boolean} pricesIncludeTax
  * @property {string[]} exemptFrom
- * @property {string | null} [customerGroup] The group that its customer had when it was placed.
+ * @property {string[]} [groupOffers] The ids of the promotions for groups that further goods get.
+ * @property {{promotionId: string, name: string, code: string | null, lineId: number, amount: string}[]} [savings]
  * @property {Shop | null} [shop] Tells the taxes of additional units.
  * @property {Campaign} [campaign] The promotions of its time and place, if it has any.
- * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from, if it has promotions.
+ * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from.
+ * @property {number[]} [replacedDiscounts] The lines of that quote whose discount it does not get.
  *
  * @typedef {object} Basket
  * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
@@ -66,7 +71,7 @@ import { isMoney } from "./tenders.js";
  * @property {import("./points.js").Rule | null} [loyalty]
  * @property {Campaign | undefined} [campaign]
  *
- * @typedef {{promotions: Parameters<typeof offersOf>[0], at: number, location: string}} Campaign
+ * @typedef {{promotions: import("./promotions.js").Promotion[], at: number, location: string}} Campaign
  *   All promotions, and the time and the place that decide which of them apply.
  */
 
@@ -168,7 +173,8 @@ export function takeOut(basket, productId, units, at) {
 }
 
 /**
- * Spread the units of a product as a change of an order does: first over the order's lines, the rest on today's terms.
+ * Spread the units of a product as a change of an order does: first over the order's lines, then at the prices that
+ * its quote still has room for, and the rest on today's terms.
  * Units prefer the lines with their note, and keep their price if they get another note.
  * @param {Basket} basket
  * @param {Pick<Line, "product" | "price">} changed
@@ -207,17 +213,32 @@ function asOrderKeeps(basket, { product, price: chosen }, at) {
     }
   }
   const today = product.open_price ? chosen : priceAt(product, at);
-  const { shop } = basket.order;
+  const { order } = basket;
+  const { shop, quote } = order;
   const taxes = shop && taxCodesOf(shop, product).filter((code) => code in ratesAt(shop, at));
   const isTaxedAlike = (/** @type {Line} */ { orderTaxes = [] }) =>
     !taxes || (taxes.length === orderTaxes.length && taxes.every((code) => orderTaxes.includes(code)));
-  for (const [note, quantity] of left) {
-    const same = kept.find((line) => line.price === today && line.note === note && isTaxedAlike(line));
+  const takes = (/** @type {Line} */ line) => isTaxedAlike(line) && takesMore(order, line);
+
+  /** @param {number} quantity @param {string} price @param {string | undefined} note */
+  function addUnits(quantity, price, note) {
+    const same = kept.find((line) => line.price === price && line.note === note && (!line.orderTaxes || takes(line)));
     if (same) {
       same.quantity += quantity;
     } else if (quantity) {
-      kept.push({ id: addedIds.shift() ?? newId++, product, quantity, price: today, note });
+      kept.push({ id: addedIds.shift() ?? newId++, product, quantity, price, note });
     }
+  }
+
+  const room = quote && !product.open_price ? countLeft(quote, kept) : [];
+  for (let [note, units] of left) {
+    for (const [index, quoted] of quote?.lines.entries() ?? []) {
+      const taken = quoted.product_id === product.product_id ? Math.min(units, room[index] ?? 0) : 0;
+      addUnits(taken, quoted.unit_price, note);
+      room[index] = (room[index] ?? 0) - taken;
+      units -= taken;
+    }
+    addUnits(units, today, note);
   }
   const lines = [...basket.lines.filter((line) => !isOfProduct(line)), ...kept];
   return { ...basket, lines: lines.sort((one, other) => one.id - other.id) };
@@ -327,18 +348,16 @@ function splitRates(rates, exemptFrom) {
  * @param {Date} at
  */
 export function priceBasket(basket, shop, at) {
-  const { lines, cards, discounts, codes: typed = [], customer, order } = basket;
+  const { lines, cards, discounts, customer, order } = basket;
   const places = shop.decimal_places;
-  const { kept, fixed } = keptSavings(basket, places, order?.campaign ? new Date(order.campaign.at) : at);
   const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
   const rates = { ...splitRates(ratesAt(shop, at), terms.exemptFrom), ...order?.rates };
-  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }, index) => {
+  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(taxOf(code))));
-    const promoted = fixed.has(index) ? undefined : product;
     const pricePer = product.price_per ?? 1;
     const regularPrice = Number(unitPrice) === Number(product.sale_price) ? toUnits(product.price, places) : undefined;
-    return { quantity, unitPrice: toUnits(unitPrice, places), regularPrice, pricePer, taxes, product: promoted };
+    return { quantity, unitPrice: toUnits(unitPrice, places), regularPrice, pricePer, taxes, product };
   });
   const loads = cards.map(({ amount }) => ({
     quantity: 1,
@@ -352,11 +371,17 @@ export function priceBasket(basket, shop, at) {
     line: lineId === undefined ? undefined : lines.findIndex((line) => line.id === lineId),
   }));
   const { campaign } = order ?? shop;
-  const codes = typed.filter((code) => campaign && !checkCode(campaign.promotions, code, campaign).problem);
-  const customerGroup = order ? order.customerGroup : customer?.customer_group;
-  const offers = campaign ? offersOf(campaign.promotions, { ...campaign, codes, customerGroup, places }) : [];
-  const quoted = basket.quote ? quotedDiscounts(basket, places) : [];
-  const priced = price([...goods, ...loads], [...quoted, ...given], { ...terms, offers, kept });
+  const promise = promiseOf(basket, campaign?.promotions ?? []);
+  const offering = offeringOf(basket, campaign, promise, places);
+  const { offers, codes } = offering;
+  const all = [...goods, ...loads];
+  const savings = savingsOfBasket(basket, offering, { lines: all, discounts: given, terms, places });
+  const saved = lines.map((_, index) => sum(savings.map((saving) => saving.lines[index] ?? 0n)));
+  // An order that an earlier version has read has the discounts of its quote among its own.
+  const quoted = (promise ? quotedDiscounts(promise, lines, saved, places) : []).filter(
+    ({ quoteLine }) => !order || order.replacedDiscounts?.includes(quoteLine) === false,
+  );
+  const priced = price(all, [...quoted, ...given], { ...terms, kept: savings });
   const ofGoods = priced.savings.filter(({ offer }) => offer?.promotion.kind !== "spend");
   const lineSavings = lines.map((_, index) => sum(ofGoods.map((saving) => saving.lines[index] ?? 0n)));
   return {
@@ -393,7 +418,8 @@ export function priceBasket(basket, shop, at) {
  * @param {boolean} [withPrices]
  */
 export function requestOf(basket, priced, places, withPrices = false) {
-  const { lines, discounts, order, quote } = basket;
+  const { lines, discounts, order } = basket;
+  const quote = order ? order.quote : basket.quote;
   // Without the field, the units of an order would keep a note that was removed.
   const hadNotes = order?.lines.some((line) => line.note);
   const items = lines.map(({ product, quantity, price: unitPrice, note }) => ({
@@ -411,7 +437,7 @@ export function requestOf(basket, priced, places, withPrices = false) {
       ? [{ ...(percent ? { percent: Number(percent) } : { amount: toDecimal(applied, places) }), ...line, reason }]
       : [];
   });
-  const ofQuote = (withPrices ? priced.quoted : []).flatMap(({ amount, line }) =>
+  const ofQuote = (withPrices || order ? priced.quoted : []).flatMap(({ amount, line }) =>
     amount ? [{ amount: toDecimal(amount, places), line, reason: quote?.discount_reason ?? "" }] : [],
   );
   const named = [...ofQuote, ...given];

@@ -1,8 +1,11 @@
 // An open order as a basket, to change its items.
 
+import { sum, toUnits } from "../../shared/amounts.js";
 import { taxOf } from "../../shared/tax-parts.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { EMPTY } from "./basket.js";
+import { idsForGroup } from "./offerings.js";
+import { recognize } from "./quoted.js";
 
 /**
  * @typedef {import("../../ui/api.js").Schema<"OrderLine">
@@ -22,17 +25,30 @@ async function readQuote(quote_id) {
 }
 
 /**
- * Return today's promotions. Those that an order has got stay for its group, even if that has been renamed since.
+ * Return the ids of the promotions for groups that further goods get, and a function that tells those of a line.
+ * A promotion that the order has got is for the order's group, even if that has been renamed since.
  * @param {Pick<import("../../ui/api.js").Schema<"Order">, "promotions" | "customer_group">} order
+ * @param {string | null | undefined} presentGroup
  * @param {import("./basket.js").Campaign["promotions"]} all
  */
-export function promotionsOfOrder({ promotions, customer_group }, all) {
-  const got = new Set(promotions?.map((one) => one.promotion_id));
-  return all.map((one) =>
-    customer_group && one.customer_groups?.length && got.has(one.promotion_id)
-      ? { ...one, customer_groups: [customer_group] }
-      : one,
-  );
+export function groupOffersOf({ promotions, customer_group }, presentGroup, all) {
+  const forGroups = new Set(all.filter((one) => one.customer_groups?.length).map((one) => one.promotion_id));
+  const idsIn = (/** @type {{promotion_id: string}[]} */ named) =>
+    named.map((one) => one.promotion_id).filter((id) => forGroups.has(id));
+  const former = new Set(customer_group ? [...idsForGroup(customer_group, all), ...idsIn(promotions ?? [])] : []);
+  const present = presentGroup === undefined ? [...former] : idsForGroup(presentGroup, all);
+  const unchanged = present.filter((id) => former.has(id));
+  const ofLine = (/** @type {{promotion_id: string}[]} */ savings) => [...new Set([...unchanged, ...idsIn(savings)])];
+  return { present, ofLine };
+}
+
+/** @param {import("../till.js").Till} till @param {string | null} userId */
+async function readGroup(till, userId) {
+  if (!(userId && till.may("list_users"))) {
+    return userId ? undefined : null;
+  }
+  const [user] = (await call("GET", "/users", { query: { ids: userId } })).users;
+  return user?.customer_group ?? null;
 }
 
 /**
@@ -42,10 +58,27 @@ export function promotionsOfOrder({ promotions, customer_group }, all) {
  */
 export async function readBasketOfOrder(order_id, till) {
   const order = await call("GET", "/orders/{order_id}", { path: { order_id } });
-  const lines = /** @type {OrderLine[]} */ (order.lines)
-    .filter((line) => line.quantity > 0)
-    .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, pack_of, taxes, note }) => ({
+  const quote = order.quote_id ? await readQuote(order.quote_id) : undefined;
+  const known = [...(quote?.promotions ?? []), ...till.promotions.all];
+  const needsGroup = order.apply_promotions && known.some((one) => one.customer_groups?.length);
+  return basketOfOrder({ order, quote, group: needsGroup ? await readGroup(till, order.user_id) : null }, till);
+}
+
+/**
+ * @param {{order: import("../../ui/api.js").Schema<"Order">, quote?: import("./quoted.js").Quote, group?: string | null}} read
+ *   `group` is that of the order's present customer, or undefined if it is unknown.
+ * @param {import("../till.js").Till} till
+ * @returns {import("./basket.js").Basket}
+ */
+export function basketOfOrder({ order, quote, group }, till) {
+  const { all } = till.promotions;
+  const groupOffers = groupOffersOf(order, group, [...(quote?.promotions ?? []), ...all]);
+  const sold = /** @type {OrderLine[]} */ (order.lines).filter((line) => line.quantity > 0);
+  const lines = sold.map(
+    ({ line, product_id, sku, name, quantity, unit_price, unit, price_per, pack_of, taxes, note, savings }) => ({
       id: line,
+      orderLine: line,
+      groupOffers: groupOffers.ofLine(savings),
       product: till.copy.catalogue.get(product_id) ?? {
         product_id,
         sku,
@@ -59,14 +92,26 @@ export async function readBasketOfOrder(order_id, till) {
       price: unit_price,
       note: note ?? undefined,
       orderTaxes: [...new Set(taxes.map((tax) => taxOf(tax.code)))],
-    }));
-  const discounts = order.discounts.map(({ percent, amount, line, reason }) => ({
+    }),
+  );
+  const stored = order.discounts.map(({ percent, amount, line, reason }) => ({
     percent: percent === null ? undefined : String(percent),
     amount: amount ?? undefined,
     lineId: line ?? undefined,
     reason,
     isOfOrder: true,
   }));
+  const saved = sold.map(({ savings }) => sum(savings.map(({ amount }) => toUnits(amount, till.places))));
+  const { discounts, replaced } = quote
+    ? recognize(quote, { lines, discounts: stored }, saved, till.places)
+    : { discounts: stored, replaced: [] };
+  const savings = (order.promotions ?? []).flatMap(({ promotion_id: promotionId, name, code }) =>
+    sold.flatMap(({ line: lineId, savings: ofLine }) =>
+      ofLine
+        .filter((one) => one.promotion_id === promotionId)
+        .map(({ amount }) => ({ promotionId, name, code, lineId, amount })),
+    ),
+  );
   const untaxed = order.taxes.filter((tax) => Number(tax.amount) === 0).map((tax) => tax.code);
   // The till knows only today's form of each promotion. If the server gets another total, the clerk is asked.
   const at = Date.parse(order.created_at);
@@ -85,12 +130,12 @@ export async function readBasketOfOrder(order_id, till) {
       rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
       pricesIncludeTax: order.prices_include_tax,
       exemptFrom: order.tax_exemption ? untaxed : [],
-      customerGroup: order.customer_group,
+      savings,
+      groupOffers: groupOffers.present,
       shop: till.shopAt(order.location),
-      campaign: order.apply_promotions
-        ? { promotions: promotionsOfOrder(order, till.promotions.all), at, location: order.location }
-        : undefined,
-      quote: order.apply_promotions && order.quote_id ? await readQuote(order.quote_id) : undefined,
+      campaign: order.apply_promotions ? { promotions: all, at, location: order.location } : undefined,
+      quote,
+      replacedDiscounts: replaced,
     },
   };
 }

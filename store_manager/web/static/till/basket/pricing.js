@@ -43,7 +43,7 @@ function shareTax(code, rows, isIncluded) {
 
 /**
  * Price a sale. The `offers` come first, and each discount applies to what is left. A tax in `exemptFrom` is zero, and
- * is taken off a price that includes it. The `kept` savings are fixed, and lie on lines that no offer applies to.
+ * is taken off a price that includes it. The `kept` savings are fixed, and take the place of `offers`.
  * @param {Line[]} lines
  * @param {Discount[]} discounts
  * @param {{pricesIncludeTax: boolean, exemptFrom: string[], offers?: import("./promotions.js").Offer[], kept?: Priced["savings"]}} terms
@@ -61,7 +61,7 @@ export function price(lines, discounts, terms) {
  * @param {Discount[]} discounts
  * @param {{pricesIncludeTax: boolean, exemptFrom: string[]}} terms
  */
-function isUneven(lines, discounts, { pricesIncludeTax, exemptFrom }) {
+export function isUneven(lines, discounts, { pricesIncludeTax, exemptFrom }) {
   const taxes = new Set(lines.filter((line) => line.product).map((line) => String(Object.keys(line.taxes).sort())));
   const taxesCount = !pricesIncludeTax || exemptFrom.length > 0;
   return (taxesCount && taxes.size > 1) || discounts.some(({ line }) => line !== undefined);

@@ -1,23 +1,19 @@
-// What a saved quote gives to a basket. The rules are those of `services/orders/quoted_baskets.py`.
+// What a saved quote gives to a basket. The rules are those of `services/orders/quote_terms.py`.
 
 import { sum, toUnits } from "../../shared/amounts.js";
-import { priceAt } from "../catalogue.js";
-import { divide } from "./shares.js";
+import { divide, HUNDRED_PERCENT, rateOf } from "./shares.js";
 
 /**
  * @import {Basket, Line} from "./basket.js"
- * @import {Saving} from "./promotions.js"
+ * @import {Offer, Promotion, Saving} from "./promotions.js"
  * @typedef {import("../../ui/api.js").Schema<"SavedQuote">} Quote
+ * @typedef {{index: number, quoteLine: number, before: number, units: number}} Share
+ *   The units that the line with this index has of a line of the quote. Earlier lines have `before` of them.
+ * @typedef {{quote: Quote, promotions: Promotion[], shares: Share[]}} QuotePromise
  */
 
 /** @param {Line} line */
 export const isQuoted = (line) => line.quoteLine !== undefined;
-
-/** Tell whether the basket has every unit of its quote. @param {Basket} basket */
-export const isWholeQuote = ({ quote, lines }) =>
-  Boolean(
-    quote?.lines.every(({ quantity }, at) => lines.some((one) => one.quoteLine === at && one.quantity === quantity)),
-  );
 
 /** Return the basket without its quote. `reprice` then gives it today's prices. @param {Basket} basket @returns {Basket} */
 export const withoutQuote = ({ quote: _, ...basket }) => ({
@@ -49,17 +45,10 @@ export function fillQuote(basket, units) {
   return { basket: { ...basket, lines }, left };
 }
 
-/** Return each line's share of the quote's discounts, for the lines that have one. @param {Basket} basket @param {number} places */
-export const quotedDiscounts = ({ quote, lines }, places) =>
-  lines.flatMap(({ quoteLine, quantity }, line) => {
-    const quoted = quoteLine === undefined ? undefined : quote?.lines[quoteLine];
-    const amount = quoted && divide(toUnits(quoted.discount, places) * BigInt(quantity), BigInt(quoted.quantity));
-    return amount ? [{ amount, line }] : [];
-  });
-
 /**
  * Return what the lines of an order have of its quote. A line with exactly the quoted units comes first.
  * @param {Quote} quote @param {Line[]} lines
+ * @returns {Share[]}
  */
 function allotToOrder(quote, lines) {
   const rows = lines.map((line, index) => ({ line, index, spare: line.quantity }));
@@ -79,55 +68,106 @@ function allotToOrder(quote, lines) {
 const isLike = (quoted, { product, price }) =>
   quoted.product_id === product.product_id && Number(quoted.unit_price) === Number(price);
 
-/**
- * Tell whether the quote reduces a line, by a discount or by a price below that of this time.
- * @param {Basket} basket @param {Quote} quote @param {Line} line @param {Date} at
- */
-function isReduced({ order, discounts }, quote, line, at) {
-  const quoted = quote.lines.filter((one, index) => (order ? isLike(one, line) : index === line.quoteLine));
-  if (quoted.length === 0) {
-    return false;
-  }
-  const stillHasDiscount = !order || discounts.some(({ lineId, amount }) => lineId === line.id && amount);
-  const hasDiscount = stillHasDiscount && quoted.some(({ discount }) => Number(discount) > 0);
-  return hasDiscount || (!line.product.open_price && Number(line.price) < Number(priceAt(line.product, at)));
+/** Return the units of each line of a quote that these lines of its order lack. @param {Quote} quote @param {Line[]} lines */
+export function countLeft(quote, lines) {
+  const shares = allotToOrder(quote, lines);
+  return quote.lines.map(({ quantity }, at) =>
+    shares.reduce((left, { quoteLine, units }) => left - (quoteLine === at ? units : 0), quantity),
+  );
 }
 
+/** Return a quote's promotions. One without terms has those of `all` that it names. @param {Quote} quote @param {Promotion[]} all */
+const promotionsOfQuote = (quote, all) =>
+  quote.line_terms?.length
+    ? quote.promotions
+    : all.filter(({ promotion_id }) => quote.savings.some((one) => one.promotion_id === promotion_id));
+
 /**
- * Return the savings that the quote of a basket or of its order has fixed. Only the whole quote has them.
- * `fixed` has the indexes of the lines to which no other promotion applies.
- * @param {Basket} basket @param {number} places @param {Date} at The time of the sale or the order.
- * @returns {{kept: Saving[], fixed: Set<number>}}
+ * Return what the quote of a basket or of its order promises to its lines, if there is one.
+ * @param {Basket} basket @param {Promotion[]} all
+ * @returns {QuotePromise | undefined}
  */
-export function keptSavings(basket, places, at) {
-  const { order, lines } = basket;
-  const quote = order ? order.quote : basket.quote;
+export function promiseOf({ order, lines, quote: own }, all) {
+  const quote = order ? order.quote : lines.some(isQuoted) && own;
   if (!quote) {
-    return { kept: [], fixed: new Set() };
+    return undefined;
   }
-  const reduced = lines.flatMap((line, index) => (isReduced(basket, quote, line, at) ? [index] : []));
   const shares = order
     ? allotToOrder(quote, lines)
     : lines.flatMap(({ quoteLine, quantity: units }, index) =>
         quoteLine === undefined ? [] : [{ index, quoteLine, before: 0, units }],
       );
+  return { quote, promotions: promotionsOfQuote(quote, all), shares };
+}
+
+/** Return a share's part of an amount of its line. @param {Quote} quote @param {bigint} amount @param {Share} share */
+function partOf(quote, amount, { quoteLine, before, units }) {
+  const upTo = (/** @type {number} */ count) =>
+    divide(amount * BigInt(count), BigInt(quote.lines[quoteLine]?.quantity ?? 1));
+  return upTo(before + units) - upTo(before);
+}
+
+/**
+ * Return the savings that a quote shows, or null unless the basket has all of it.
+ * @param {QuotePromise} promise @param {Offer[]} offers @param {number} lineCount @param {number} places
+ * @returns {Saving[] | null}
+ */
+export function promisedSavings({ quote, shares }, offers, lineCount, places) {
   const quotedUnits = quote.lines.reduce((count, one) => count + one.quantity, 0);
   if (shares.reduce((count, { units }) => count + units, 0) < quotedUnits) {
-    return { kept: [], fixed: new Set(reduced) };
+    return null;
   }
-  const promotions = new Map(quote.savings.map((one) => [one.promotion_id, one]));
-  const kept = [...promotions.values()].map(({ promotion_id, name, code }) => {
-    const amounts = lines.map(() => 0n);
-    for (const { index, quoteLine, before, units } of shares) {
-      const saving = quote.savings.find((one) => one.promotion_id === promotion_id && one.line === quoteLine);
-      const amount = saving ? toUnits(saving.amount, places) : 0n;
-      const partOf = (/** @type {number} */ count) =>
-        divide(amount * BigInt(count), BigInt(quote.lines[quoteLine]?.quantity ?? 1));
-      amounts[index] = (amounts[index] ?? 0n) + partOf(before + units) - partOf(before);
+  return quote.savings.map(({ promotion_id, name, code, line, amount }) => {
+    const lines = Array.from({ length: lineCount }, () => 0n);
+    for (const share of shares.filter(({ quoteLine }) => quoteLine === line)) {
+      lines[share.index] = partOf(quote, toUnits(amount, places), share);
     }
-    return { promotionId: promotion_id, name, code, amount: sum(amounts), lines: amounts };
+    const offer = offers.find(({ promotion }) => promotion.promotion_id === promotion_id);
+    return { promotionId: promotion_id, name, code, amount: sum(lines), lines, offer };
   });
-  return { kept, fixed: new Set([...reduced, ...shares.map(({ index }) => index)]) };
+}
+
+/**
+ * Return each share's part of its line's discount. The percents in that follow what the offers leave now.
+ * @param {QuotePromise} promise @param {Line[]} lines @param {bigint[]} saved What each line saves. @param {number} places
+ */
+export const quotedDiscounts = ({ quote, shares }, lines, saved, places) =>
+  shares.flatMap((share) => {
+    const { index, quoteLine } = share;
+    const [quoted, line] = [quote.lines[quoteLine], lines[index]];
+    if (!(quoted && line)) {
+      return [];
+    }
+    const [unitsThen, unitsNow] = [BigInt(quoted.quantity), BigInt(line.quantity)];
+    const totalOf = (/** @type {bigint} */ units) =>
+      divide(toUnits(quoted.unit_price, places) * units, BigInt(quoted.price_per ?? 1));
+    const savedThen = sum(
+      quote.savings.filter((one) => one.line === quoteLine).map((one) => toUnits(one.amount, places)),
+    );
+    const change = (totalOf(unitsNow) - (saved[index] ?? 0n)) * unitsThen - (totalOf(unitsThen) - savedThen) * unitsNow;
+    const rate = rateOf(String(quote.line_terms?.[quoteLine]?.percent ?? 0));
+    const bottom = HUNDRED_PERCENT * unitsThen * unitsNow;
+    const top = partOf(quote, toUnits(quoted.discount, places), share) * bottom + rate * change * BigInt(share.units);
+    const amount = top > 0n ? divide(top, bottom) : 0n;
+    return amount ? [{ amount, line: index, quoteLine }] : [];
+  });
+
+/**
+ * Return those discounts of an order that are not its quote's, and the quote's lines whose discount was replaced.
+ * @param {Quote} quote @param {Pick<Basket, "lines" | "discounts">} order @param {bigint[]} saved @param {number} places
+ */
+export function recognize(quote, { lines, discounts }, saved, places) {
+  const promise = { quote, promotions: [], shares: allotToOrder(quote, lines) };
+  let others = discounts;
+  const replaced = quotedDiscounts(promise, lines, saved, places).flatMap(({ amount, line, quoteLine }) => {
+    const amounts = [amount, toUnits(quote.lines[quoteLine]?.discount ?? "0", places)];
+    const own = others
+      .filter(({ lineId, reason }) => lineId === lines[line]?.id && reason === quote.discount_reason)
+      .find((one) => one.amount && amounts.includes(toUnits(one.amount, places)));
+    others = others.filter((one) => one !== own);
+    return own ? [] : [quoteLine];
+  });
+  return { discounts: others, replaced };
 }
 
 /** Return the fields by which a request uses the quote, unless nothing of it is left. @param {Basket} basket */
