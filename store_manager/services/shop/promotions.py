@@ -230,7 +230,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None, claim: _Cl
     Raises `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, `BarcodeTaken` for a kit, and `Conflict` without room.
     """
     own = {"promotion_id": key.resource_id if key else uuid4(), "version": 1, "request_digest": key and key.digest}
-    new = _build({"starts_at": clocks.now()} | values | own)
+    new = build({"starts_at": clocks.now()} | values | own)
 
     def add(before: Shop) -> Shop:
         for one in before.promotions:
@@ -251,7 +251,7 @@ def change(
 
     def apply(before: Shop) -> Shop:
         present = _get_own(promotion_id, before, version)
-        new, position = _build(dict(present.promotion.items()) | values), values.get("position", present.position)
+        new, position = build(dict(present.promotion.items()) | values), values.get("position", present.position)
         if present == Listed(new, min(position, len(before.promotions) - 1)):
             return before
         new.version += 1
@@ -328,7 +328,7 @@ def _require_allowed(promotion: Promotion) -> None:
         locations.require_allowed(location)
 
 
-def _build(values: dict[str, Any]) -> Promotion:
+def build(values: dict[str, Any]) -> Promotion:
     """Return the promotion with these values. Raises `RequestInvalid` if they contradict each other."""
     named = enumerate(values.get("locations", ()))
     codes = [locations.resolve(text, f"locations[{number}]", allows_closed=True) for number, text in named]
