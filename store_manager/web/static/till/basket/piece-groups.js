@@ -243,7 +243,7 @@ function search(contenders, bases, budget) {
       if (!budget.allows(Math.floor((states.size * width) / 4))) {
         return null;
       }
-      states = new Map([...states].filter(([state]) => isCompletable(state, tally.ofForm)));
+      dropIncompletable(states, tally.ofForm);
     }
   }
   return readTrail(states.get(0n));
@@ -308,7 +308,17 @@ function addPiece(states, row, tallies, base) {
   return following;
 }
 
-/** Tell whether the coming pieces can still complete the groups of one form. @param {bigint} state @param {Tally[]} tallies */
+/** Remove the states in which the coming pieces can't complete the groups of one form. @param {States} states @param {Tally[]} tallies */
+function dropIncompletable(states, tallies) {
+  const ofForm = ((1n << (COUNT_BITS * BigInt(tallies.length))) - 1n) << tallies[0].shift;
+  for (const state of states.keys()) {
+    if (state & ofForm && !isCompletable(state, tallies)) {
+      states.delete(state);
+    }
+  }
+}
+
+/** @param {bigint} state @param {Tally[]} tallies */
 function isCompletable(state, tallies) {
   const begun = tallies.map((one) => (countIn(state, one) + one.slot.pieces - 1n) / one.slot.pieces).reduce(max);
   return tallies.every((one) => countIn(state, one) + one.coming >= begun * one.slot.pieces);
