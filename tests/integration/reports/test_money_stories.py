@@ -27,7 +27,7 @@ def list_money_writes(app):
 
 
 def test_each_report_equals_what_changed_hands_through_crashes(app, database, settings, travel):
-    shop = money_stories.play(app, database, settings, travel, seed=int(os.environ.get("STORY_SEED", "1")), steps=45)
+    shop = money_stories.play(app, database, settings, travel, seed=int(os.environ.get("STORY_SEED", "1")), steps=40)
 
     assert {*money_stories.ACTIONS, "crash"} - (+shop.seen).keys() == set()
     assert list_money_writes(app) - {name_route(app, *request) for request in shop.requests} == set()

@@ -428,8 +428,10 @@ def pay_a_debt_with_the_wrong_key(shop, person):
     shop.trade(person, PROMISE, CARD, 1)
 
 
-@action(lambda shop: [person for person in shop.customers if shop.sum_forgiven(person)])
+@action()
 def pay_a_forgiven_debt(shop, person):
+    if not shop.sum_forgiven(person):
+        write_off_a_debt(shop, person)
     _pay_debt(shop, person, CARD, shop.sum_handed(person, PROMISE) + min(shop.sum_forgiven(person), 2))
 
 
@@ -458,8 +460,11 @@ def write_off_a_debt(shop, person):
     shop.write_offs.append(WriteOff(f"{path}/write-offs/{write_off_id}", person, amount))
 
 
-@action(lambda shop: shop.write_offs)
-def undo_a_write_off(shop, write_off):
+@action()
+def undo_a_write_off(shop, person):
+    if not shop.write_offs:
+        write_off_a_debt(shop, person)
+    write_off = shop.dice.choice(shop.write_offs)
     shop.write("DELETE", write_off.path)
     shop.witness.see(shop.office, write_off.person, PROMISE, write_off.amount, TORN_UP)
     shop.write_offs.remove(write_off)
@@ -471,7 +476,7 @@ def undo_a_write_off(shop, write_off):
 @action(lambda _: [("FLOAT", 50), ("IN", 7), ("OUT", -3)])
 def move_cash(shop, movement):
     """Its slip lies in the drawer, and goes to the books with the next count."""
-    kind, amount = movement
+    kind, amount = movement if shop.sum_drawer(shop.location) >= 3 else ("FLOAT", 50)
     path = f"{shop.path_of_shift(shop.location, shop.here.shift)}/cash-movements"
     shop.write("POST", path, kind=kind, amount=abs(amount), note="Change")
     shop.slips[shop.location] += amount
