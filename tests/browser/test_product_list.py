@@ -4,7 +4,7 @@ import pytest
 from selenium.webdriver import Keys
 
 from tests.support.browser.sites import unique_barcode, unique_word
-from tests.support.shop.promotions import remove_promotions
+from tests.support.shop.promotions import give_barcode_unchecked, remove_promotions
 
 NAMES = "return [...document.querySelectorAll('tbody .row-link')].map((one) => one.innerText)"
 ROWS_IN_VIEW = """
@@ -257,6 +257,25 @@ def test_a_category_is_merged_into_another_with_its_promotion(page, site, reques
     page.see(f"It is now called {herbs}.", "2 products")
     assert read(site, green)["category"] == herbs
     assert site.get(f"/promotions/{week['promotion_id']}")["categories"] == [herbs]
+
+
+def test_a_kit_says_that_a_product_has_its_barcode_and_ends_with_its_part(page, site, request):
+    request.addfinalizer(remove_promotions)
+    jam, twin = site.product(quantity=None), site.product(quantity=None)
+    parts = [{"count": 2, "products": [jam["product_id"]]}]
+    kit = site.post("/promotions", {"name": "Hamper", "kind": "group", "price": 1, "parts": parts, "barcode": "KIT7"})
+    give_barcode_unchecked(twin["barcode"])
+    page.open("/office#/promotions")
+    page.see("Barcode used twice")
+    page.click("Hamper")
+    page.see(f"A scan of this barcode finds {twin['name']}, and not the kit.")
+    page.check("kit-hidden")
+
+    give_barcode_unchecked(kit["barcode"])
+    site.delete(f"/products/{jam['product_id']}")
+    page.open("/office#/promotions?status=ended")
+    page.see("Hamper", "Part archived")
+    page.check("kit-ended")
 
 
 def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page, site):

@@ -211,6 +211,8 @@ def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
     if basket.user_id is None:
         return find_products(), None
     found, user = parallel.run(find_products, partial(user_rows.find, basket.user_id))
+    if user is not None and user.customer_group:
+        shop.catch_up_with([user])
     return found, user if user is not None and user.state == ResourceState.ACTIVE else None
 
 

@@ -11,7 +11,7 @@ from store_manager.services.batches import renamings
 from store_manager.services.shop import promotions, shop
 from store_manager.services.shop.former_names import Renaming
 from tests.support.crashes import crash_in
-from tests.support.shop import shops
+from tests.support.shop import sale_items, shops
 from tests.support.shop.locations import NORTH, chain_of_shops, limit_caller
 from tests.support.shop.promotions import new_item, remove_promotions
 from tests.support.shop.sale_items import as_clerk, pick
@@ -128,13 +128,17 @@ def test_a_request_that_is_short_of_time_leaves_the_rest_to_its_repetition(api, 
 
 
 def test_a_server_that_has_not_heard_of_a_renaming_gives_the_offer(api, names):
-    tea, infusions, _ = names
-    green = new_item("10.00", category=tea)
+    tea, infusions, trade = names
+    green, cup, user_id = new_item("10.00", category=tea), new_item("10.00"), new_customer(trade)
     promote(api, tea)
+    give_prices(api, trade)
     unaware = shop.read()
     rename(api, tea, infusions)
+    rename(api, trade, f"{trade} 2", GROUPS)
     shop._newest.value = unaware
     assert saving_on(api, green) == "3.00"
+    shop._newest.value = unaware
+    assert saving_on(api, cup, user_id=user_id) == "1.00"
 
 
 def test_an_open_order_keeps_the_offers_of_its_time_when_two_categories_swap_their_names(api, names):
@@ -149,14 +153,18 @@ def test_an_open_order_keeps_the_offers_of_its_time_when_two_categories_swap_the
     assert api.on(order, "items", "PUT", items=[green | {"quantity": 2}, mint])["discount"] == "7.00"
 
 
-def test_an_archived_product_is_restored_with_the_new_name(api, names):
+def test_an_archived_product_has_the_new_name_in_its_open_order_and_its_stock_and_once_it_is_restored(api, names):
     tea, infusions, herbs = names
-    green, _ = new_item("10.00", category=tea), new_item(category=tea)
+    green, _ = sale_items.new_item("10.00", category=tea), new_item(category=tea)
     promote(api, tea)
+    order = api.place(green | {"quantity": 3}, apply_promotions=True)
     api.send("DELETE", f"/products/{green['product_id']}")
     rename(api, tea, infusions)
     rename(api, infusions, herbs)
 
+    assert api.on(order, "items", "PUT", items=[green | {"quantity": 2}])["discount"] == "6.00"
+    valued = {one["category"] for one in api.get("/stocks/reports/value")["categories"]}
+    assert valued & set(names) == {herbs}
     assert api.post(f"/products/{green['product_id']}/restoration")["category"] == herbs
     assert saving_on(api, green) == "3.00"
 

@@ -1,6 +1,5 @@
 """Kits: what is refused, how a caller sells one, and what its receipts and returns say."""
 
-from dataclasses import replace
 from decimal import Decimal
 from uuid import uuid4
 
@@ -8,10 +7,10 @@ import pytest
 
 from store_manager.controllers.shop.barcode_images import draw_for_label
 from store_manager.services.catalogue import kit_barcodes
-from store_manager.services.shop import kits, shop
+from store_manager.services.shop import kits
 from tests.support.shop import sale_items
 from tests.support.shop.locations import NORTH, chain_of_shops
-from tests.support.shop.promotions import new_item
+from tests.support.shop.promotions import give_barcode_unchecked, new_item
 from tests.support.shop.sale_items import CARD, one, pick, stock_of
 
 pytestmark = pytest.mark.usefixtures("till")
@@ -208,9 +207,7 @@ def test_a_kit_that_an_older_version_gave_a_products_barcode_names_that_product_
     kit = api.call("POST", "/promotions", **kit_of(jam))
     url = f"/promotions/{kit['promotion_id']}"
     assert kit["hidden_by"] is None
-    stored = shop.read().promotions[-1]
-    duplicate = type(stored)(**dict(stored.items()) | {"barcode": barcode})
-    shop.update(lambda before: replace(before, promotions=(*before.promotions[:-1], duplicate)))
+    give_barcode_unchecked(barcode)
 
     assert api.call("PATCH", url, name="Basket")["hidden_by"] == twin["product_id"]
     api.call("PATCH", f"/products/{twin['product_id']}", price="2.00", barcode=barcode)
