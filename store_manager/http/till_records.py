@@ -27,7 +27,7 @@ WITH_CUSTOMERS = "customers"
 
 
 def add_to_response() -> None:
-    """Give the response the member `till_records`. A refusal gets it too: half of an exchange may be booked."""
+    """Give the response the member `till_records`. A refusal gets it too: a part of its work may be booked."""
     after_this_request(partial(_add, till_notes.collect()))
 
 

@@ -312,8 +312,8 @@ class OrderRow(VersionedModel):
     """The entries that carry value to or from another order. `Order.entries` reads them. Only the first line has it."""
     old_order_id = hidden(columns.UUID())
     old_version = hidden(columns.BigInt())
-    """For the new order of a swap in one request: the order that it replaces units of, and the only version of that
-    order on which the swap can be decided. Only the first line has them."""
+    """For the new order of an exchange or of a swap in one request: the order that it replaces units of, and the only
+    version of that order on which that can be decided. Only the first line has them."""
 
     @property
     def as_sold(self) -> OrderRow:

@@ -15,7 +15,7 @@ from store_manager.dao.conditional import retry_until_response
 from store_manager.models import link_references
 from store_manager.models.order_money import EntryKind, Link, Purpose
 from store_manager.schema.errors import TRANSIENT_ERRORS
-from store_manager.services.orders import exchanges, links
+from store_manager.services.orders import former_exchanges, links
 
 if TYPE_CHECKING:
     from store_manager.models.order_money import Entry
@@ -55,7 +55,7 @@ def _find_new_order(old_order: Order, refund: Entry) -> Order | None:
     if number := link_references.read_other_number(refund):
         return next((one for one in links.find_by_number(number) if one.head.order_id != old_order.head.order_id), None)
     with suppress(ValueError):
-        return exchanges.find_sale(UUID(refund.step_key.partition(" ")[0]))
+        return former_exchanges.find_sale(UUID(refund.step_key.partition(" ")[0]))
     return None
 
 

@@ -49,8 +49,8 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
     """Finish an order that a call began to place; return whether it is finished.
 
     If the order was never written, a VOID in its place keeps a late write out. If it is PENDING and older than
-    `pending_before` (naive UTC), it is rejected, unless it is an offline sale or the new order of a decided swap: those
-    are completed. The call itself may still run: the first conditional write wins.
+    `pending_before` (naive UTC), it is rejected, unless it is an offline sale or the new order of a decided swap or
+    exchange: those are completed. The call itself may still run: the first conditional write wins.
     """
     order = _find_or_void(order_id)
     head = order.head
@@ -88,7 +88,7 @@ def _find_or_void(order_id: UUID) -> Order:
 
 
 def _decide_pending(order: Order) -> Order | None:
-    """Complete the new order of a decided swap, and reject any other. Return None if the order has changed."""
+    """Complete the new order of a decided swap or exchange, and reject any other. Return None if it has changed."""
     if order.head.old_order_id and not swap_endings.prevent(order):
         return swap_endings.complete(order)
     return order_rows.change_status(

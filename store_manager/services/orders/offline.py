@@ -408,21 +408,31 @@ def complete(order: Order) -> Order | None:
     heads = balances.find_many(order.stock_demand, order.location)
     counted = reservations.find_counted(heads, head.created_at)
     found = reservations.reserve_sold(order, order.stock_demand, counted)
-    flags, payments, demand = list(terms.flags), list[Entry](), order.demand
+    flags = list(terms.flags)
+    demand = order.demand
     for row in order.lines:
         if missing := found.pop(row.product_id, 0):
             sold = demand[row.product_id]
             available = None if row.product_id in counted else str(sold - missing)
             flags.append(Flag(FlagKind.STOCK, row.line, available, str(sold)))
-    for planned in order.stored_entries:
-        for payment in _debit_card(order, planned, flags):
-            method = payment.method if payment.card_id else methods.without_card(payment.method)
-            payments.append(replace(payment, number=len(payments) + 1, version=head.version + 1, method=method))
+    payments, of_cards = debit_cards(order)
+    flags += of_cards
     flags += offline_quotes.claim(order)
     flags += unpaid_loads.list_flags(order, payments)
     order_listings.add(order)
     sales_sums.note_change(head.created_at)
     return order_rows.complete_sale(order, payments, replace(terms, flags=tuple(flags)), at=clocks.now())
+
+
+def debit_cards(order: Order) -> tuple[list[Entry], list[Flag]]:
+    """Return the payments of a PENDING sale that nothing may refuse, and a flag for each card that had too little."""
+    payments: list[Entry] = []
+    flags: list[Flag] = []
+    for planned in order.stored_entries:
+        for payment in _debit_card(order, planned, flags):
+            method = payment.method if payment.card_id else methods.without_card(payment.method)
+            payments.append(replace(payment, number=len(payments) + 1, version=order.head.version + 1, method=method))
+    return payments, flags
 
 
 def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
@@ -433,7 +443,7 @@ def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
     if not (payment.card_id and payment.operation):
         return [payment]
     held, order_id = payment_entries.read_held(order, payment), order.head.order_id
-    sold_at = payment.at if payment.card_kind == methods.ACCOUNT else None
+    sold_at = payment.at if order.sold_offline_at and payment.card_kind == methods.ACCOUNT else None
     taken = gift_cards.debit_up_to(payment.card_id, payment.operation, payment.collected, order_id, held, sold_at)
     if sold_at:
         card_bookings.book_recovery(payment.card_id, gift_cards.operation_key(order_id, payment.operation))
@@ -443,7 +453,7 @@ def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
     amount = min(taken, payment.amount)
     covered = replace(payment, amount=amount, rounding=taken - amount, completes=False)
     rest = replace(payment, amount=payment.amount - amount, rounding=payment.rounding - covered.rounding)
-    rest.card_id = rest.operation = None
+    rest.card_id = rest.operation = rest.link = None
     return [covered, rest] if taken else [rest]
 
 

@@ -22,7 +22,7 @@ from store_manager.services.orders import links, money_taken, store_credit, web_
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
@@ -49,6 +49,8 @@ class Tender:
     gift_card: str | None = None
     store_credit: UUID | None = None
     link: Link | None = None
+    incoming: Mapping[UUID, Decimal] = field(default_factory=dict, compare=False, repr=False)
+    """What each card will get before the sale is decided. The return of an exchange refunds it."""
     require_payout_right: Callable[[], None] = field(default=lambda: None, compare=False, repr=False)
     """Raises unless the caller may load a gift card from a customer's credit, or with money that nobody can check."""
 
@@ -110,16 +112,20 @@ def with_card(entry: Entry, card_id: UUID | None) -> Entry:
 # Payments
 
 
-def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp, param: str | None) -> list[Entry]:
-    """Return the payments of one write, which may leave something due. `param` names the list of tenders in errors.
+def plan_payments(
+    order: Order, tenders: Sequence[Tender], stamp: Stamp, param: str | None, earlier: Sequence[Entry] = ()
+) -> list[Entry]:
+    """Return the payments that follow the `earlier` ones of one write. They may leave something due.
 
+    `param` names the list of tenders in errors.
     Raises `RequestInvalid` for a tender after the one that pays the rest, and as `plan_payment`.
     """
     payments: list[Entry] = []
     for number, tender in enumerate(tenders):
         if payments and payments[-1].completes:
             raise field_error(f"{param}[{number}]", "is too much: the earlier payments cover the total")
-        payments.append(plan_payment(order, payments, tender, stamp, f"{param}[{number}]." if param else ""))
+        prefix = f"{param}[{number}]." if param else ""
+        payments.append(plan_payment(order, [*earlier, *payments], tender, stamp, prefix))
     return links.link_swap_payments(order, payments)
 
 
@@ -255,6 +261,7 @@ def with_personal_card(order: Order, earlier: Sequence[Entry], payment: Entry) -
 
 def _limit_to(balance: Decimal, entry: Entry, earlier: Sequence[Entry], tender: Tender) -> Entry:
     """Return a payment by card with at most what the earlier payments leave of the balance."""
+    balance += tender.incoming.get(entry.card_id, ZERO) if entry.card_id else ZERO
     balance -= sum(one.amount for one in earlier if one.card_id == entry.card_id)
     if not balance or balance < (tender.amount or 0):
         raise InsufficientBalance(f"The balance is {balance}; nothing was paid.", balance=str(balance))

@@ -69,11 +69,11 @@ def of_return(
 def of_exchange(
     order_id: UUID, returned: Sequence[ReturnedItem], total: Decimal, refund_methods: Sequence[Tender]
 ) -> Preview:
-    """Preview `exchanges.exchange` for new goods of this total."""
+    """Preview `exchange_requests.exchange` for new goods of this total."""
     order, stamp = _read(order_id, lifecycle.require_changeable), _stamp()
     moved = refunds.for_return(order, returned, None)
     to_sale = Link(Purpose.EXCHANGE, uuid4())
-    paid_by_return, for_goods = exchanges.plan_credit(order, moved, total, stamp, to_sale)
+    paid_by_return, for_goods = exchanges.plan_credit(order, moved, total, stamp, to_sale, order.head.user_id)
     _, entries = fulfilments.plan_handover(order, HandoverKind.RETURNED, moved, stamp, [*for_goods, *refund_methods])
     paid_back = [entry for entry in entries if entry.link != to_sale]
     return summarise(order, refunds.money_for(order, moved), paid_back, total, total - paid_by_return)
@@ -95,7 +95,8 @@ def of_swap(
     stamp = _stamp()
     chosen = fulfilments.choose_cancelled(order, cancelled)
     to_new_order = Link(Purpose.SWAP, uuid4())
-    credit, for_goods = exchanges.plan_credit(order, refunds.for_units(order, chosen), total, stamp, to_new_order)
+    units = refunds.for_units(order, chosen)
+    credit, for_goods = exchanges.plan_credit(order, units, total, stamp, to_new_order, order.head.user_id)
     entries = fulfilments.plan_giving_up(order, chosen, stamp, [*for_goods, *refund_methods])
     paid_back = [entry for entry in entries if entry.link is None]
     return summarise(order, _sum_refunds(order, entries), paid_back, total, total - credit)

@@ -1,6 +1,6 @@
 """A sale in one call: an order that is placed, paid and fulfilled by a single decision, or not at all.
 
-`sell`, `_decide` and `_settle` show the steps in their order (ADR 020). After a crash before the decision, recovery
+`sell`, `_decide` and `settle` show the steps in their order (ADR 020). After a crash before the decision, recovery
 rejects the sale, and its units and the money of its cards go back. After the decision, recovery books it.
 """
 
@@ -81,11 +81,11 @@ def sell(basket: Basket, tenders: Sequence[Tender], till: str | None = None, key
     # 1. Write the intent, so that recovery finds the sale; in parallel, read the products, the shift and the stocks.
     draft = pending.prepare(partial(_draft, basket, tenders, till), key)
     if draft is None:
-        return _settle(pending.take_over(key, decide))
+        return settle(pending.take_over(key, decide))
     outcomes.locate(f"/orders/{draft.order.head.order_id}")
     # 2. Write the PENDING order, with its lines and planned payments.
     is_written = order_rows.insert(draft.order)
-    return _settle(decide(*draft) if is_written else pending.take_over(key, decide))
+    return settle(decide(*draft) if is_written else pending.take_over(key, decide))
 
 
 def _decide(
@@ -125,7 +125,7 @@ def _decide(
     return sold or pending.resume(order, again)
 
 
-def _settle(order: Order) -> Sale:
+def settle(order: Order) -> Sale:
     """Do steps 6 and 7, unless they are done."""
     head = order.head
     outcomes.locate(f"/orders/{head.order_id}")
@@ -157,18 +157,22 @@ def _draft(basket: Basket, tenders: Sequence[Tender], till: str | None, order_id
     return _Draft(order, found, scarce)
 
 
-def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp) -> list[Entry]:
-    """Return payments that add up to what is due. Raises `RequestInvalid` if they don't, and as `plan_payment`."""
-    if order.due and not tenders:
-        raise field_error("payments", f"must cover {order.due}")
+def plan_payments(order: Order, tenders: Sequence[Tender], stamp: Stamp, earlier: Sequence[Entry] = ()) -> list[Entry]:
+    """Return the `earlier` payments, and those of the tenders, which add up to what is due.
+
+    Raises `RequestInvalid` if they don't, and as `plan_payment`.
+    """
+    due = order.due - sum(payment.amount for payment in earlier)
+    if due and not tenders:
+        raise field_error("payments", f"must cover {due}")
     tenders = tenders or [payment_entries.Tender()]
-    payments = payment_entries.plan_payments(order, tenders, stamp, "payments")
+    payments = payment_entries.plan_payments(order, tenders, stamp, "payments", earlier)
     if order.cards_sold:
         for number, (payment, tender) in enumerate(zip(payments, tenders, strict=True)):
             _check_pays_for_load(payment, tender, f"payments[{number}].method")
-    if missing := order.due - sum(payment.amount for payment in payments):
-        raise field_error("payments", f"must cover {order.due}; {missing} is missing")
-    return payments
+    if missing := due - sum(payment.amount for payment in payments):
+        raise field_error("payments", f"must cover {due}; {missing} is missing")
+    return [*earlier, *payments]
 
 
 def _check_pays_for_load(payment: Entry, tender: Tender, param: str) -> None:
@@ -213,8 +217,8 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
     try:
         if key and earlier and _is_online_attempt_of(sale, earlier):
             key.digest = earlier.head.request_digest  # the bodies may differ; the key still checks the caller
-            return _settle(pending.resume_first_call(earlier, key, _decide))
-        return _settle(_submit_offline(sale, key))
+            return settle(pending.resume_first_call(earlier, key, _decide))
+        return settle(_submit_offline(sale, key))
     except (StockShort, InsufficientBalance, KeySpent) as error:
         raise Contended("An earlier attempt has failed just now; send the sale again.") from error
     except KeyReused as error:

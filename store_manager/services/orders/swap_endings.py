@@ -1,7 +1,7 @@
-"""Ends a swap in one request, from what its two orders store. The request, its repeat and recovery all do that here.
+"""Ends a swap or an exchange, from what its two orders store. The request, its repeat and recovery all do that here.
 
-Invariant: the cancellation in the old order decides, and only on the `old_version` that the new order names. So once
-the old order has another version without that cancellation, the swap can never be decided.
+Invariant: the cancellation or the return in the old order decides, and only on the `old_version` that the new order
+names. So once the old order has another version without that change, it can never be decided.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import timedelta
 from typing import TYPE_CHECKING
-from uuid import uuid5
+from uuid import UUID, uuid5
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -19,7 +19,8 @@ from store_manager.models.link_references import SWAP_FROM
 from store_manager.models.order_money import EntryKind, Link, Purpose
 from store_manager.models.orders import OrderStatus
 from store_manager.services.access import callers
-from store_manager.services.orders import exchanges, lifecycle, links, settling
+from store_manager.services.indexes import sales_sums
+from store_manager.services.orders import exchanges, lifecycle, links, offline, settling
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -28,13 +29,15 @@ if TYPE_CHECKING:
 
 
 def is_decided(old_order: Order, new_order: Order) -> bool:
-    """Tell whether the old order has the cancellation. It has the request's key, which is the new order's id."""
+    """Tell whether the old order has the change. That has the request's key, from which the new order has its id."""
     step_keys = [*old_order.head.step_keys.values(), *(handover.step_key for handover in old_order.handovers)]
-    return any((step_key or "").startswith(str(new_order.head.order_id)) for step_key in step_keys)
+    request_ids = [UUID(step_key.partition(" ")[0]) for step_key in step_keys if step_key]
+    new_ids = map(exchanges.derive_sale_id, request_ids) if new_order.terms.is_sale else request_ids
+    return new_order.head.order_id in new_ids
 
 
 def prevent(new_order: Order) -> bool:
-    """Make sure that a swap is never decided, and return True. Return False if it is decided already. Idempotent."""
+    """Make sure that the old order never gets the change, and return True. Return False if it has it. Idempotent."""
     while old_order := order_rows.find(new_order.head.old_order_id, serial=True):
         if is_decided(old_order, new_order):
             return False
@@ -50,7 +53,12 @@ def lacks_payment(order: Order) -> bool:
 
 
 def complete(new_order: Order) -> Order:
-    """Confirm the new order of a decided swap, pay it with the refund, and return it. Idempotent."""
+    """Confirm the new order of a decided swap, pay it with the refund, and return it. Idempotent.
+
+    The sale of an exchange is returned FULFILLED, and may be unsettled.
+    """
+    if new_order.terms.is_sale:
+        return _complete_sale(new_order)
     while new_order.head.status == OrderStatus.PENDING:
         by = new_order.name_for(OrderStatus.PENDING)
         confirmed = order_rows.change_status(new_order, OrderStatus.CONFIRMED, at=clocks.now(), by=by, settled=True)
@@ -61,6 +69,19 @@ def complete(new_order: Order) -> Order:
     with suppress(InsufficientBalance, OrderStateConflict, RequestInvalid):
         return _pay(new_order)
     return lifecycle.get(new_order.head.order_id, serial=True)
+
+
+def _complete_sale(sale: Order) -> Order:
+    """Nothing refuses the sale any more. If the customer has spent the refund meanwhile, the sale is flagged."""
+    while sale.head.status == OrderStatus.PENDING:
+        if old_order := order_rows.find(sale.head.old_order_id, serial=True):
+            settling.ensure_settled(old_order)
+        with callers.acting_for(sale.name_for(OrderStatus.PENDING)):
+            payments, flags = offline.debit_cards(sale)
+        sales_sums.note_change(sale.head.created_at)
+        sold = order_rows.complete_sale(sale, payments, replace(sale.terms, flags=tuple(flags)), at=clocks.now())
+        sale = sold or lifecycle.get(sale.head.order_id, serial=True)
+    return sale
 
 
 def _pay(new_order: Order) -> Order:

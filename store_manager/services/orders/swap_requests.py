@@ -14,25 +14,19 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid4
 
 from store_manager.dao import order_addresses as address_rows
-from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OutcomeUnknown, StockShort, StoreError
-from store_manager.models.orders import OrderStatus
 from store_manager.services.access import approvals
-from store_manager.services.catalogue import ordered_products
 from store_manager.services.documents import promises
-from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import (
     baskets,
-    crash_recovery,
     exchanges,
     fulfilments,
     lifecycle,
-    pending,
     placing,
     settling,
+    swap_decisions,
     swap_endings,
     swaps,
 )
-from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.stock import balances, reservations
@@ -76,9 +70,9 @@ def swap(order_id: UUID, wish: Wish, version: int | None = None, key: Idempotenc
     old_order = lifecycle.get(order_id, serial=True)
     # 1. Write the PENDING new order, once both orders are planned without a refusal.
     make_draft = partial(_draft, old_order, wish, version)
-    new_order = placing.submit(
-        make_draft, key, address=address_rows.find_of(old_order), own_decide=partial(_decide, wish, key)
-    )
+    steps = swap_decisions.Steps(partial(_reserve, wish), partial(_cancel, wish, key))
+    decide = partial(swap_decisions.decide, steps, key)
+    new_order = placing.submit(make_draft, key, address=address_rows.find_of(old_order), own_decide=decide)
     # 4. Confirm the new order, and pay it with the refund.
     new_order = swap_endings.complete(new_order)
     return Swap(settling.ensure_settled(lifecycle.get(order_id, serial=True)), new_order)
@@ -119,83 +113,31 @@ def _take_over_details(basket: Basket, old_order: Order) -> Basket:
     )
 
 
-def _decide(wish: Wish, key: IdempotencyKey, new_order: Order) -> Order:
-    """Do steps 2 and 3, and return the new order. Several calls may do so; the first write to the old order decides."""
-    head = new_order.head
-    again = partial(_decide, wish, key)
-    old_order = lifecycle.get(head.old_order_id, serial=True)
-    if swap_endings.is_decided(old_order, new_order):
-        key.mark_replayed()
-        return new_order
-    is_only_call = head.version == FIRST_VERSION  # a call that takes over moves the version on
-    try:
-        check_version(old_order.head.version, head.old_version)
-        # 2. Reserve the new goods, and list their order.
-        short = _reserve(new_order, old_order, wish)
-        if not short:
-            order_listings.add(new_order)
-        may_decide = not short and not ordered_products.has_switch(new_order.lines, may_be_old=not is_only_call)
-        if may_decide:
-            sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
-            # 3. Cancel the old units. From here on they are swapped.
-            fulfilments.give_up(
-                head.old_order_id,
-                wish.cancelled,
-                refund_methods=wish.refund_methods,
-                prepare_swap=partial(swaps.plan_ways, new_order),
-                till=wish.till,
-                version=head.old_version,
-                key=key,
-            )
-            return new_order
-    except DatabaseUnavailable, OutcomeUnknown:
-        raise
-    except StoreError as refusal:
-        crash_recovery.finish_placing(head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
-        try:
-            return pending.resume(new_order, again)
-        except OrderGivenUp:
-            raise refusal from None
-    if not (is_only_call or swap_endings.prevent(new_order)):
-        return new_order
-    if short:
-        return pending.reject(new_order, short, again)
-    error = OrderGivenUp("The tracking of a product has just been switched; nothing was swapped.")
-    return pending.give_up(new_order, error, again)
-
-
-def _reserve(new_order: Order, old_order: Order, wish: Wish) -> list[reservations.ShortProduct]:
+def _reserve(wish: Wish, new_order: Order, old_order: Order) -> list[reservations.ShortProduct]:
     """Reserve the new goods, and return the short ones. The units that the cancellation frees count as available."""
-    demand, location = new_order.stock_demand, new_order.location
+    demand = new_order.stock_demand
     freed = swaps.count_freed(fulfilments.choose_cancelled(old_order, wish.cancelled), new_order)
-    stocks = balances.find_many(freed, location) if freed else {}
-    covered = {
-        product_id: demand[product_id]
+    stocks = balances.find_many(freed, new_order.location) if freed else {}
+    covered = [
+        product_id
         for product_id, units in freed.items()
         if demand[product_id] <= units + Balance.of(stocks.get(product_id)).available
-    }
-    others = {product_id: units for product_id, units in demand.items() if product_id not in covered}
-    reserve = partial(
-        reservations.reserve,
-        new_order.head.order_id,
-        made_by=new_order.name_for(OrderStatus.PENDING),
-        location=location,
-    )
-    short = reserve(others, allow_short=wish.basket.allow_short) or reserve(covered, allow_short=True)
+    ]
+    short = swap_decisions.reserve(new_order, covered, allow_short=wish.basket.allow_short)
     if not short and not wish.basket.allow_short:
-        _require_still_covered(new_order, {one: freed[one] for one in covered if demand[one] > freed[one]})
+        swap_decisions.require_still_covered(
+            new_order, {one: freed[one] for one in covered if demand[one] > freed[one]}
+        )
     return short
 
 
-def _require_still_covered(new_order: Order, freed: dict[UUID, int]) -> None:
-    """Raise `StockShort` if the freed units won't end a reservation's shortage: another sale came just before it."""
-    demand = new_order.stock_demand
-    stocks = balances.find_many(freed, new_order.location) if freed else {}
-    short = [
-        reservations.ShortProduct(product_id, demand[product_id], max(demand[product_id] - missing, 0))
-        for product_id, units in freed.items()
-        if (missing := Balance.of(stocks.get(product_id)).short - units) > 0
-    ]
-    if short:
-        message = "There is not enough stock for this swap; nothing was changed."
-        raise StockShort(message, lines=pending.describe_short_lines(short, new_order))
+def _cancel(wish: Wish, key: IdempotencyKey, new_order: Order, old_order: Order) -> None:
+    fulfilments.give_up(
+        old_order.head.order_id,
+        wish.cancelled,
+        refund_methods=wish.refund_methods,
+        prepare_swap=partial(swaps.plan_ways, new_order),
+        till=wish.till,
+        version=new_order.head.old_version,
+        key=key,
+    )

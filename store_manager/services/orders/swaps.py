@@ -61,12 +61,11 @@ def require_paid(order: Order) -> None:
 
 def plan_ways(new_order: Order, old_order: Order, chosen: Sequence[refunds.Units], stamp: Stamp) -> list[Tender]:
     """Return the ways by which the refund of the chosen units pays what the new order has due."""
-    personal, in_money = exchanges.find_spendable(old_order, refunds.for_units(old_order, chosen), stamp)
-    if new_order.head.user_id is None:  # neither points nor an account can pay for it
-        personal = {}
-    amount = min(new_order.due, sum(personal.values(), in_money))
     link = links.make(Purpose.SWAP, new_order.head.order_id)
-    return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number, link)
+    units = refunds.for_units(old_order, chosen)
+    reference = SWAP_TO + new_order.number
+    _, ways = exchanges.plan_credit(old_order, units, new_order.due, stamp, link, new_order.head.user_id, reference)
+    return ways
 
 
 def count_freed(chosen: Sequence[refunds.Units], new_order: Order) -> Counter[UUID]:

@@ -8,7 +8,6 @@ A request then has all of its effects or none. These half states are the only ex
 
 The same request ends these, with the same `Idempotency-Key` if it had one:
 
-- An exchange has made only its return, whose value is store credit.
 - A new address has reached only some orders of a swap.
 - A batch or its undo has done only some of its work.
 - The record of a batch says `unknown` for lines that are done.
@@ -35,6 +34,8 @@ These stay, and need nobody:
 - A repeated undo reports `unchanged` for products that the first call took back. The undo is complete.
 - A drawer has opened unlisted. Only the server's log has that opening.
 - The drawer of a late sale stays listed as opened. The sale is listed beside it.
+
+Until the upgrade is finished, an exchange can also stop after its return (`orders.former_exchanges`).
 """
 
 from __future__ import annotations

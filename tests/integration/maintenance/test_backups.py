@@ -37,6 +37,7 @@ from store_manager.services.money import accounts, books, gift_cards, opening_ba
 from store_manager.services.orders import (
     collective_invoices,
     crash_recovery,
+    exchange_requests,
     exchanges,
     fulfilments,
     invoices,
@@ -429,7 +430,8 @@ def a_refund_to_a_card_is_spent_after_its_order_was_read(shop):
 def an_exchange_and_an_offline_sale(shop):
     first = shop.sell()
     yield "orders"
-    exchanges.exchange(first, [ReturnedItem(shop.product, 1)], Basket(shop.items(2), "CAD"), [CASH], till=shop.till)
+    wish = exchanges.Wish([ReturnedItem(shop.product, 1)], Basket(shop.items(2), "CAD"), [CASH], till=shop.till)
+    exchange_requests.exchange(first, wish)
     sales.book_offline(OfflineSale(Basket(shop.items(1), "CAD"), [CASH], clocks.now(), shop.till))
     yield RESTORED
     assert shop.state() == (17, 0, 3 * UNIT, 4)

@@ -132,7 +132,8 @@ def test_an_offline_sale_of_a_product_whose_tax_class_is_gone_gets_the_default_c
     api.send("DELETE", f"/products/{item['product_id']}")
 
 
-def test_an_exchange_whose_sale_recovery_gave_up_asks_for_the_same_key(api, before):
+@pytest.mark.usefixtures("during_upgrade")
+def test_a_former_exchange_whose_sale_recovery_gave_up_asks_for_the_same_key(api, before):
     old, new, key = new_item(), new_item(), uuid4().hex
     sale = api.sell(old)
     before(sold_units, "take", lambda: elsewhere(advance_feed))

@@ -90,10 +90,10 @@ def test_a_named_method_still_gets_the_refund_of_exchanged_goods(api):
     assert (list_refunds(returned), returned["carried_over"]) == ([("STORE_CREDIT", "11.50", "0.00")], "0.00")
 
 
-def test_an_exchange_whose_first_sale_failed_is_linked_to_the_sale_that_was_made(api, monkeypatch):
+def test_a_former_exchange_whose_first_sale_failed_is_linked_to_the_sale_that_was_made(api, monkeypatch):
     item, key = new_item("10.00"), str(uuid4())
     sold = api.sell(item)
-    with monkeypatch.context() as patch:
+    with monkeypatch.context() as patch, unfinished_upgrade():
         short = sales.sold_units.Taken([sales.reservations.ShortProduct(UUID(item["product_id"]), 1, 0)], {}, ())
         patch.setattr(sales.sold_units, "take", lambda *_, **__: short)
         assert exchange(api, sold, item, item, key, status=409)["code"] == StockShort.code

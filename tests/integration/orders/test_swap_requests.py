@@ -8,7 +8,9 @@ import pytest
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.models.claims import ResourceState
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, swap_endings
 from store_manager.services.recovery import recovery
@@ -116,6 +118,26 @@ def test_what_an_account_has_paid_moves_to_the_new_order(api):
     new = swap(api, old, item, new_item("4.00"))["new_order"]
     assert list_money(new) == [("PAYMENT", "STORE_ACCOUNT", "4.60", "SWAP")]
     assert api.get(f"/users/{user_id}/account")["available"] == "6.90"
+
+
+def test_the_account_of_a_deleted_customer_pays_nothing_of_the_new_order_and_the_preview_says_so(api):
+    item, user_id = new_item("10.00"), api.post("/users", {"name": "Garage Roy"})["user_id"]
+    api.call("PUT", f"/users/{user_id}/account", limit="5.00")
+    old = paid_order(api, item, payment={"payments": [{"method": "STORE_ACCOUNT"}, CARD]}, user_id=user_id)
+    api.post(f"/users/{user_id}/account/payments", {"amount": "5.00", "method": "CARD"})
+    assert user_rows.change(user_rows.find(UUID(user_id)), {"state": ResourceState.DELETED})  # as older releases could
+    preview = api.on(old, "cancellations/preview", items=[item], swap_total="11.50")
+    new = swap(api, old, item, new_item("10.00"))["new_order"]
+    assert (new["user_id"], list_money(new)) == (None, [("PAYMENT", "STORE_CREDIT", "6.50", "SWAP")])
+    assert preview["due"] == new["due"] == "5.00"
+
+
+def test_an_account_pays_nothing_of_a_new_order_that_names_no_customer(api):
+    item, user_id = new_item("10.00"), api.post("/users", {"name": "Garage Roy"})["user_id"]
+    api.call("PUT", f"/users/{user_id}/account", limit="5.00")
+    old = paid_order(api, item, payment={"payments": [{"method": "STORE_ACCOUNT"}, CARD]}, user_id=user_id)
+    old = api.on(old, "cancellations", swap_to=api.place(item)["order_id"])
+    assert (old["carried_over"], api.get(f"/users/{user_id}/account")["debt"]) == ("6.50", "0.00")
 
 
 @pytest.mark.parametrize("step", [(swap_endings, "complete"), (lifecycle, "pay")], ids=["unconfirmed", "unpaid"])

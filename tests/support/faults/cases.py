@@ -332,7 +332,17 @@ def return_damaged_and_good_units(shop):
 @case("exchange_items")
 def exchange(shop):
     url, body = sales.plain_call("exchange_items", shop, shop.product(9, cost=AWKWARD_COST))
-    return Special(url, body | till(shop), keeps_key=True)
+    return Call(url, body | till(shop))
+
+
+@case("exchange_items-same")
+def exchange_the_last_unit_and_add_a_gift_card(shop):
+    product_id = shop.product(1, cost=AWKWARD_COST)
+    last = units(product_id, quantity=1)["items"]
+    url = shop.order(items=last, steps=sales.FULFILLED)
+    payments = [{"gift_card": gift_card(shop, 1)["code"]}, CARD]
+    goods = {"returned": last} | units(product_id, shop.product(9), quantity=1)
+    return Call(f"{url}/exchanges", goods | {"payments": payments} | till(shop))
 
 
 @case("return_without_order")
@@ -372,7 +382,7 @@ def order_more_than_is_there(shop):
 @case("exchange_items-shortage")
 def exchange_anyway(shop):
     url, body = sales.plain_call("exchange_items", shop, shop.product(3, cost=AWKWARD_COST))
-    return Special(url, body | ANYWAY, keeps_key=True)
+    return Call(url, body | ANYWAY)
 
 
 @case("fulfil_order-shortage")

@@ -16,7 +16,6 @@ class HalfState(NamedTuple):
 ALWAYS = ("TORN", "ANSWER", "RETRY")
 
 HALF_STATES = (
-    HalfState("An exchange has made only its return, whose value is store credit", "exchange_items"),
     HalfState("A new address has reached only some orders of a swap", "set_address-swapped"),
     HalfState("A batch or its undo has done only some of its work", "batch_|take_back_batch"),
     HalfState(
