@@ -5,8 +5,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from store_manager.errors import DatabaseUnavailable
-from store_manager.services.orders import sales
+from store_manager.errors import DatabaseUnavailable, InsufficientBalance
+from store_manager.services.orders import sales, swap_endings
 from tests.support.browser.order_pages import scan
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import open_counter, open_line
@@ -124,6 +124,10 @@ def test_a_swap_has_its_paid_new_order_or_leaves_the_old_one_as_it_was(page, sit
     assert (seller.read(order)["status"], reserved) == (("CANCELLED", [0, 1]) if arrives else ("PAID", [1, 0]))
     page.click("Open the order")
     page.see("Hand over", mug["name"] if arrives else tea["name"])
+    if arrives:
+        page.open("/counter#/shift")
+        page.see("Swap no. 2", "Old items", "Swap no. 3", "New items")
+        page.check("shift-with-swap")
 
 
 @ARRIVES
@@ -209,7 +213,26 @@ def test_the_sale_of_an_exchange_is_found_without_a_link(page, site, seller):
     page.see(mug["name"])
 
 
-def test_an_exchange_whose_sale_has_failed_does_not_pass_for_a_whole_one(page, site, seller, monkeypatch):
+def test_an_exchange_that_recovery_has_yet_to_finish_counts_as_recorded(page, site, seller, monkeypatch):
+    sale, _ = begin_exchange(page, site, seller)
+    monkeypatch.setattr(swap_endings, "complete", Mock(side_effect=DatabaseUnavailable("No response")))
+
+    send_and_close(page, site, "Save the exchange", f"/orders/{sale['order_id']}/exchanges", arrives=True)
+
+    number = seller.read(sale)["entries"][1]["linked_order_number"]
+    page.see(f"It was recorded. The new order is {number}. Give back $6.90 in cash.")
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_a_refused_sale_leaves_the_return_of_an_exchange_during_the_upgrade(page, site, seller, monkeypatch):
+    begin_exchange(page, site, seller)
+    monkeypatch.setattr(sales, "sell", Mock(side_effect=InsufficientBalance("The balance is 0.")))
+    page.click("Save the exchange")
+    page.see("The return is recorded as store credit, but the new items are not sold.")
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_half_an_exchange_does_not_pass_for_a_whole_one(page, site, seller, monkeypatch):
     sale, _ = begin_exchange(page, site, seller)
     monkeypatch.setattr(sales, "sell", Mock(side_effect=DatabaseUnavailable("No response")))
 
@@ -270,6 +293,134 @@ def test_a_float_is_added_or_not(page, site, seller, arrives):
 
     page.see("“Add a float · $100.00”", "It was recorded." if arrives else "It was not recorded.")
     assert seller.shift()["expected"] == ("100.00" if arrives else "0.00")
+
+
+def see_verdict(page, step, *, arrives):
+    page.see(f"closed during “{step}”", "It was recorded." if arrives else "It was not recorded.")
+
+
+@ARRIVES
+def test_a_shift_is_closed_or_not(page, site, seller, arrives):
+    page.open("/counter#/shift")
+    page.click("Count and close")
+    page.fill("Cash counted", "5")
+    page.click("Compare the count")
+
+    send_and_close(page, site, "Close the shift", f"/tills/{seller.till}/shifts/1/closing", arrives=arrives)
+
+    see_verdict(page, "Count and close", arrives=arrives)
+    assert seller.shift()["counted"] == ("5.00" if arrives else None)
+
+
+@ARRIVES
+def test_the_count_of_a_shift_is_corrected_or_not(page, site, seller, arrives):
+    path = f"/tills/{seller.till}/shifts/{seller.shift()['shift']}/closing"
+    site.post(path, {"counted": "50.00"})
+    page.open("/counter#/shift/1")
+    page.click("Correct the count")
+    page.fill("Cash counted", "5")
+
+    send_and_close(page, site, "Save", path, arrives=arrives)
+
+    see_verdict(page, "Correct the count", arrives=arrives)
+    assert seller.shift()["counted"] == ("5.00" if arrives else "50.00")
+
+
+def open_sold_card(page, site):
+    """Open the sale of a gift card of 50.00, and return the card's path."""
+    card = site.post("/gift-cards")
+    body = {"gift_cards": [{"code": card["code"], "amount": "50.00"}], "payments": [{"method": "CARD"}]}
+    open_order(page, site.post("/sales", body))
+    return f"/gift-cards/{card['card_id']}"
+
+
+@ARRIVES
+@pytest.mark.usefixtures("seller")
+def test_a_gift_card_is_voided_or_not(page, site, arrives):
+    path = open_sold_card(page, site)
+    page.click("Void the card")
+    page.see("nobody gets the money")
+
+    send_and_close(page, site, "Void the card", f"{path}/voids", arrives=arrives)
+
+    see_verdict(page, "Void the card", arrives=arrives)
+    assert site.get(path)["balance"] == ("0.00" if arrives else "50.00")
+
+
+@ARRIVES
+@pytest.mark.usefixtures("seller")
+def test_a_code_that_nobody_has_seen_must_be_replaced_again(page, site, arrives):
+    path = open_sold_card(page, site)
+    page.click("Replace the code")
+    page.see("The old code stops working")
+
+    send_and_close(page, site, "Replace the code", f"{path}/code", arrives=arrives)
+
+    see_verdict(page, "Replace the code", arrives=arrives)
+    (page.see if arrives else page.see_no)("the new one was not shown. Replace the code again.")
+
+
+@ARRIVES
+def test_goods_are_handed_over_or_not(page, site, seller, arrives):
+    order = seller.place(site.product(price="10.00"), 1, {"method": "CARD"})
+    open_order(page, order)
+    page.click("Hand over")
+
+    send_and_close(page, site, "Confirm the hand-over", f"/orders/{order['order_id']}/fulfilment", arrives=arrives)
+
+    see_verdict(page, "Hand over", arrives=arrives)
+    assert seller.read(order)["status"] == ("FULFILLED" if arrives else "PAID")
+
+
+@ARRIVES
+def test_the_items_of_an_unpaid_order_are_changed_or_not(page, site, seller, arrives):
+    bike, bell = site.product(), site.product()
+    order = seller.place(bike)
+    open_order(page, order)
+    page.click("Change the items")
+    page.see("Save the order")
+    scan(page, bell["barcode"])
+    page.see(bell["name"])
+
+    send_and_close(page, site, "Save the order", f"/orders/{order['order_id']}/items", arrives=arrives)
+
+    see_verdict(page, "Change the items", arrives=arrives)
+    assert len(seller.read(order)["lines"]) == (2 if arrives else 1)
+
+
+@ARRIVES
+def test_a_sale_gets_its_customer_or_not(page, site, seller, arrives):
+    name = f"Zoé {unique_word()}"
+    user_id = site.post("/users", {"name": name})["user_id"]
+    sale = seller.sell(site.product())
+    open_order(page, sale)
+    page.click("More")
+    page.click("Add the customer")
+    page.fill("Customer\u2019s name", name)
+    page.click(name)
+
+    send_and_close(page, site, "Save", f"/orders/{sale['order_id']}/customer", arrives=arrives)
+
+    see_verdict(page, "Add the customer", arrives=arrives)
+    assert seller.read(sale)["user_id"] == (user_id if arrives else None)
+
+
+@ARRIVES
+@pytest.mark.parametrize(
+    ("step", "path", "after"), [("Receive", "/stocks/{}/adjustments", 14), ("Recount", "/stocks", 4)]
+)
+def test_a_stock_is_changed_or_not_whatever_was_sold_since(page, site, seller, step, path, after, arrives):
+    tea = site.product(quantity=10)
+    page.open(f"/counter#/stock/{tea['product_id']}")
+    page.click(step)
+    page.driver.find_element("id", "amount").send_keys("4")
+
+    send_and_close(page, site, "Save", path.format(tea["product_id"]), arrives=arrives)
+    seller.sell(tea)
+    page.reload()
+
+    see_verdict(page, f"{step} · 4 · {tea['name']}", arrives=arrives)
+    assert seller.on_hand(tea) == (after if arrives else 10) - 1
 
 
 STORE_FORMER_SWAP = """

@@ -169,31 +169,29 @@ def test_a_half_paid_order_outlives_a_reload(page, site):
     assert OFFER not in page.text()
 
 
-def test_an_interrupted_exchange_is_called_so_and_keeps_its_card_part(page, site):
+def test_an_interrupted_exchange_is_called_so_and_keeps_its_goods_and_its_card_part(page, site):
     small, large = site.product(price="20.00"), site.product(price="50.00")
     sale = site.post("/sales", {"items": items(small), "payments": [{"method": "CARD"}]})
-
-    def enter_goods():
-        page.click("Exchange")
-        page.field("Scan the new items").send_keys(large["barcode"], Keys.ENTER)
-        page.see("Choose what comes back.")
-        page.see_no("Continue to payment")
-        page.fill(small["name"], "1")
-        page.see("To pay: $30.00")
-        page.click("Continue to payment")
-
     page.open(f"/counter#/orders/{sale['order_id']}")
-    enter_goods()
+    page.click("Exchange")
+    page.field("Scan the new items").send_keys(large["barcode"], Keys.ENTER)
+    page.see("Choose what comes back.")
+    page.see_no("Continue to payment")
+    page.fill(small["name"], "1")
+    page.see("To pay: $30.00")
+    page.click("Continue to payment")
     page.fill("Amount given", "10")
     page.click("Card")
     total_is(page, "$20.00", "due")
     page.open("/counter")
-    page.see(f"The exchange of order {sale['number']} {OFFER}", "Card $10.00. To finish it, enter its goods")
+    page.see(f"The exchange of order {sale['number']} {OFFER}", "Card $10.00. To finish it, open the order")
     page.click("Open the order")
     main = page.wait(lambda: page.driver.find_elements("css selector", ".next-steps .large"), "the main button")
     assert [button.text for button in main] == ["Exchange"]
     page.check("till-interrupted-exchange")
-    enter_goods()
+    page.click("Exchange")
+    page.see(large["name"], "To pay: $30.00")
+    page.click("Continue to payment")
     total_is(page, "$20.00", "due")
     page.click("Card")
     page.see("The exchange is recorded")

@@ -25,6 +25,8 @@ from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 if TYPE_CHECKING:
+    from datetime import datetime
+
     from store_manager.models.orders import Order
 
 
@@ -74,14 +76,22 @@ def complete(new_order: Order) -> Order:
 def _complete_sale(sale: Order) -> Order:
     """Nothing refuses the sale any more. If the customer has spent the refund meanwhile, the sale is flagged."""
     while sale.head.status == OrderStatus.PENDING:
-        if old_order := order_rows.find(sale.head.old_order_id, serial=True):
-            settling.ensure_settled(old_order)
+        paid_at = _settle_return(sale)
         with callers.acting_for(sale.name_for(OrderStatus.PENDING)):
             payments, flags = offline.debit_cards(sale)
+        payments = [replace(payment, at=paid_at) for payment in payments]
         sales_sums.note_change(sale.head.created_at)
         sold = order_rows.complete_sale(sale, payments, replace(sale.terms, flags=tuple(flags)), at=clocks.now())
         sale = sold or lifecycle.get(sale.head.order_id, serial=True)
     return sale
+
+
+def _settle_return(sale: Order) -> datetime:
+    """Settle the return of an exchange, and return the time of the sale's payments: lists show them after it."""
+    old_order = order_rows.find(sale.head.old_order_id, serial=True)
+    handovers = settling.ensure_settled(old_order).handovers if old_order else ()  # a restore may have lost it
+    returned_at = next((one.at for one in handovers if one.version > sale.head.old_version), sale.head.created_at)
+    return min(returned_at + timedelta(milliseconds=1), clocks.now())
 
 
 def _pay(new_order: Order) -> Order:

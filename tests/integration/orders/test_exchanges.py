@@ -196,6 +196,17 @@ def test_the_points_that_the_returned_goods_have_earned_do_not_pay_the_differenc
         assert (sale["flags"], audit(old, sale)) == ([], [])
 
 
+def test_the_shift_lists_both_halves_as_an_exchange_also_on_account(api, till):
+    red, user_id = new_item("10.00"), new_customer(api)
+    api.call("PUT", f"/users/{user_id}/account", limit="50.00")
+    old = api.sell(red | {"quantity": 2}, user_id=user_id, payments=[ACCOUNT], till=till)
+    exchange(api, old, red, red, till=till)
+    api.on(old, "returns", items=[red], till=till)
+    receipts = api.get(f"/tills/{till}/shifts/1/receipts?limit=4")["receipts"]
+    listed = [pick(receipt, "kind purpose") for receipt in reversed(receipts)]
+    assert listed == [("SALE", None), ("REFUND", "EXCHANGE"), ("SALE", "EXCHANGE"), ("REFUND", None)]
+
+
 def test_the_same_key_finishes_an_exchange_that_has_stopped_after_its_return_during_the_upgrade(api):
     red, blue, key = new_item("10.00"), new_item("10.00"), str(uuid4())
     old = api.sell(red | {"quantity": 2})

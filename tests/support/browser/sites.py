@@ -27,7 +27,7 @@ class Line:
     def mend(self):
         self.is_cut = False
         self.is_cut_by = ""
-        """The path of the POST or PATCH whose response is lost, and after which the line is cut."""
+        """The path of the POST, PUT or PATCH whose response is lost, and after which the line is cut."""
         self.delay_s = 0.0
         """The latency of each request."""
 
@@ -54,7 +54,8 @@ class Line:
             return app(environ, partial(_start_cacheable, start_response))
         else:
             response = app(environ, start_response)
-            is_write = environ["REQUEST_METHOD"] in {"POST", "PATCH"} and "preview=true" not in environ["QUERY_STRING"]
+            is_preview = "preview=true" in environ["QUERY_STRING"]
+            is_write = environ["REQUEST_METHOD"] in {"POST", "PUT", "PATCH"} and not is_preview
             if not is_write or environ["PATH_INFO"] != self.is_cut_by:
                 return response
             self.is_cut = True

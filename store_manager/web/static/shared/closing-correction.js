@@ -15,8 +15,11 @@ const t = texts("shift");
 /** It keeps a scanned barcode from being taken for an amount. */
 export const MAX_MINOR_UNITS = 999_999_999n;
 
-/** @param {{ shift: import("../ui/api.js").Schema<"Shift">, onCorrected: () => unknown, onClose: () => void }} props */
-export function ClosingCorrection({ shift, onCorrected, onClose }) {
+/** @typedef {import("../ui/api.js").Schema<"Shift">} Shift */
+/** @typedef {(shift: Shift, fields: (keyof Shift)[], label: string, request: Promise<unknown>) => Promise<unknown>} AwaitStep */
+
+/** With `awaitStep`, the till notes the request. @param {{ shift: Shift, awaitStep?: AwaitStep, onCorrected: () => unknown, onClose: () => void }} props */
+export function ClosingCorrection({ shift, awaitStep, onCorrected, onClose }) {
   const leftBefore = shift.left_in_drawer === shift.counted ? "" : decimalInput(shift.left_in_drawer);
   const form = useForm({ counted: "", left_in_drawer: leftBefore, note: t("reason_typo") });
 
@@ -26,10 +29,11 @@ export function ClosingCorrection({ shift, onCorrected, onClose }) {
     if (unitsOf(left) > unitsOf(counted)) {
       return form.fail("left_in_drawer", t("left_too_much"));
     }
-    await call("PATCH", "/tills/{till}/shifts/{shift}/closing", {
+    const request = call("PATCH", "/tills/{till}/shifts/{shift}/closing", {
       path: { till: shift.till, shift: shift.shift },
       body: { counted, left_in_drawer: left, note },
-    }).catch((error) => {
+    });
+    await (awaitStep?.(shift, ["counted", "left_in_drawer"], t("correct"), request) ?? request).catch((error) => {
       throw error instanceof Refused && error.code === "CONFLICT" ? new Mistake(t("too_old")) : error;
     });
     await onCorrected();

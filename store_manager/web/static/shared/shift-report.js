@@ -106,8 +106,8 @@ export function CashMovements({ shift: { till, shift, expected } }) {
   );
 }
 
-/** @param {{ shift: Shift, reload: () => unknown }} props */
-export function ShiftReport({ shift, reload }) {
+/** @param {{ shift: Shift, reload: () => unknown, awaitStep?: import("./closing-correction.js").AwaitStep }} props */
+export function ShiftReport({ shift, reload, awaitStep }) {
   const [isCorrecting, setCorrecting] = useState(false);
   const { counted, difference, left_in_drawer: left } = shift;
   const report = useRef(/** @type {HTMLElement | null} */ (null));
@@ -129,7 +129,8 @@ export function ShiftReport({ shift, reload }) {
         may("correct_closing") &&
         h("button", { type: "button", class: "quiet", onClick: () => setCorrecting(true) }, t("correct")),
     ),
-    isCorrecting && h(ClosingCorrection, { shift, onCorrected: reload, onClose: () => setCorrecting(false) }),
+    isCorrecting &&
+      h(ClosingCorrection, { shift, awaitStep, onCorrected: reload, onClose: () => setCorrecting(false) }),
     h(
       "article",
       { ref: report, class: `card stack shift-report paper-${paper()}` },

@@ -16,6 +16,7 @@ import { nameOf } from "./catalogue.js";
 import { serveCustomer } from "./equipment/attach.js";
 import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
+import { awaitStep } from "./offline/sent-steps.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
 import { listSavings, orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
 import { confirmShortages, describeShortages, sendAllowingShort } from "./shortages.js";
@@ -298,9 +299,16 @@ export async function saveOrder(till, order, onCovered, expected_total = till.ca
     return onCovered(expected_total);
   }
   try {
-    await sendItems(till, order, ({ body, ...options }) =>
+    const { order_id, number } = order;
+    const request = sendItems(till, order, ({ body, ...options }) =>
       call("PUT", "/orders/{order_id}/items", { ...options, body: { ...body, expected_total } }),
     );
+    const evidence = /** @type {const} */ ({ kind: "items", orderId: order_id, state: contentOf(order) });
+    await awaitStep(order_id, request, {
+      label: texts("orders")("change_items"),
+      order: { order_id, number },
+      evidence,
+    });
     till.endSale();
     till.say(t("order_changed", { number: order.number, total: till.money(expected_total) }));
     go("orders", order.number);
@@ -370,6 +378,6 @@ async function sendToOrder(till, order, send) {
   }
 }
 
-/** @param {import("./basket/basket.js").ChangedOrder} order */
-const contentOf = ({ lines, discounts = [] }) =>
+/** Return a text that changes with the items of an order. @param {import("./basket/basket.js").ChangedOrder} order */
+export const contentOf = ({ lines, discounts = [] }) =>
   JSON.stringify([discounts, ...lines.map((line) => [line.product.product_id, line.quantity, line.price, line.note])]);

@@ -8,6 +8,7 @@ import { Action } from "../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
+import { awaitStep } from "./offline/sent-steps.js";
 
 /** @typedef {{code: string, onDone: () => void}} Shown */
 
@@ -32,7 +33,9 @@ let show = () => {};
  * @returns {Promise<string>}
  */
 export async function replaceCode(card_id, summary) {
-  const { code } = await call("POST", "/gift-cards/{card_id}/code", { path: { card_id }, summary: [summary] });
+  const request = call("POST", "/gift-cards/{card_id}/code", { path: { card_id }, summary: [summary] });
+  const evidence = /** @type {const} */ ({ kind: "card", cardId: card_id, operation: "NEW_CODE" });
+  const { code } = await awaitStep(card_id, request, { label: t("replace_code"), evidence });
   await new Promise((resolve) => show({ code, onDone: () => resolve(undefined) }));
   show(null);
   return code;

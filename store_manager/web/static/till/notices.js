@@ -88,8 +88,8 @@ function Unsettled({ till, sale }) {
 
 /** @param {Props & {payment: import("./offline/part-payments.js").PartPayment}} props */
 function Unfinished({ till, payment }) {
-  const { id, at, order, tenders, sent, isInDoubt, isExchange } = payment;
-  const ofOrder = isExchange ? "unfinished_exchange" : "unfinished_order";
+  const { id, at, order, tenders, sent, isInDoubt, exchange } = payment;
+  const ofOrder = exchange ? "unfinished_exchange" : "unfinished_order";
   const about = { time: dateTime(at), number: order?.number, payments: listTenders(tenders, till.places) };
   const sending = useLoad(async () => {
     if (sent && (await sendAgain(till.partPayments, id, sent))) {

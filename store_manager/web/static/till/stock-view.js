@@ -21,6 +21,8 @@ import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { knownAt, nothingKnown, useLastKnown } from "./offline/known-views.js";
 import { MAX_LOW } from "./offline/last-known-source.js";
+import { awaitStep, noteStep } from "./offline/sent-steps.js";
+import { deriveId } from "./offline/slip-numbers.js";
 import { otherLocations, StockElsewhere } from "./other-shops.js";
 import { PaneHead } from "./panes.js";
 import { NumberInput } from "./scan/number-input.js";
@@ -266,25 +268,31 @@ function Booking({ till, product, stock, reload }) {
       return false;
     }
     const query = { location: till.namedLocation };
+    const label = [t(kind), quantity(amount, unit), name].join(" · ");
+    /** @param {string} address @returns {(key: string) => void} */
+    const note = (address) => (key) =>
+      noteStep(product_id, {
+        label,
+        evidence: { kind: "movement", productId: product_id, ...query, movementId: deriveId(address, key) },
+      });
     if (kind === "recount") {
-      return changeStock((flag) =>
-        callOnce("POST", "/stocks", {
-          query,
-          body: { product_id, quantity: amount, ...flag },
-          version: stock?.version,
-        }),
-      );
+      return changeStock((flag) => {
+        const options = { query, body: { product_id, quantity: amount, ...flag }, version: stock?.version };
+        return awaitStep(product_id, callOnce("POST", "/stocks", options, note("/stocks")));
+      });
     }
     const reason = /** @type {"RECEIVED"} */ (kind === "receive" ? "RECEIVED" : values.reason);
     const body = { delta: kind === "receive" ? amount : -amount, reason, note: values.note.trim() || null };
-    const path = { product_id };
-    return changeStock(
-      (flag) =>
-        callOnce("POST", "/stocks/{product_id}/adjustments", { path, query, body: { ...body, ...flag } }).then(
-          announceOrders,
-        ),
-      -body.delta,
-    );
+    return changeStock((flag) => {
+      const options = { path: { product_id }, query, body: { ...body, ...flag } };
+      const request = callOnce(
+        "POST",
+        "/stocks/{product_id}/adjustments",
+        options,
+        note(`/stocks/${product_id}/adjustments`),
+      );
+      return awaitStep(product_id, request).then(announceOrders);
+    }, -body.delta);
   }
 
   /** @param {string} typed */

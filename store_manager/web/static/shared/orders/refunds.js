@@ -24,12 +24,6 @@ export function inUnits(line) {
   return { ...line, ...counts, product_id: pack_of };
 }
 
-/** Count chosen packs in their units, because single ones may have come back. @param {Units} units @returns {Units} */
-export const unpacked = ({ line, quantity }) => ({
-  line: inUnits(line),
-  quantity: quantity * (inUnits(line) === line ? 1 : (line.pack_units ?? 1)),
-});
-
 /** Return the payment of 0 that made an order paid, once its deposits covered its new total. @param {Order} order */
 export const zeroPayment = ({ entries, received_at }) =>
   entries.find((one) => one.kind === "PAYMENT" && one.number > 1 && !Number(one.amount) && !received_at);

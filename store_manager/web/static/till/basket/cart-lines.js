@@ -14,7 +14,7 @@ import { NoteInput } from "../scan/note-input.js";
 import { NumberInput } from "../scan/number-input.js";
 import { OpenScan } from "../scan/open-scans.js";
 import { takeText } from "../scan/scan-field.js";
-import { MAX_QUANTITY } from "./basket.js";
+import { EMPTY, MAX_QUANTITY } from "./basket.js";
 import { Cart } from "./cart.js";
 import { isQuoted } from "./quoted.js";
 import { describeNextStep } from "./rewards.js";
@@ -31,8 +31,8 @@ import { describeNextStep } from "./rewards.js";
 const t = texts("counter");
 
 /** Return a cart of a view's own. @param {Till} till */
-export function useCart(till) {
-  const [cart] = useState(() => new Cart(till));
+export function useCart(till, basket = EMPTY) {
+  const [cart] = useState(() => Object.assign(new Cart(till), { basket }));
   useLayoutEffect(() => {
     till.carts.add(cart);
     return () => void till.carts.delete(cart);

@@ -13,10 +13,11 @@ import { newKey } from "../../ui/api.js";
  * @property {import("../basket/basket.js").Basket} [basket]
  * @property {{order_id: string, number: string}} [order]
  * @property {Sent} [sent] The request that pays its order. Without a response, it is sent again.
- * @property {boolean} [isExchange] It pays for an exchange of the order's goods.
+ * @property {Exchange} [exchange] It pays for this exchange of the order's goods.
  * @property {boolean} [isInDoubt] Its exchange went to the store, whose response has not arrived.
  * @property {string} [holder]
  *
+ * @typedef {{ basket: import("../basket/basket.js").Basket, values: import("../../ui/form.js").Values }} Exchange
  * @typedef {import("../../ui/schema.js").Options<"POST", "/orders/{order_id}/payment">} Sent
  */
 

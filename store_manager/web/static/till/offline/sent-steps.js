@@ -12,11 +12,15 @@ import { serverNow, Unanswered } from "../../ui/api.js";
  */
 /**
  * What the store shows only if it has recorded a step. `entries` and `returns` count those that the order had before.
- * @typedef {OrderChange | NewOrder | DebtPayment | CashMovement} Evidence
- * @typedef {{ kind: "return" | "end" | "correction" | "change" | "exchange", orderId: string, entries: number, returns: number, saleId?: string }} OrderChange
+ * @typedef {OrderChange | NewOrder | DebtPayment | ShiftChange | CardChange | Movement | NewItems} Evidence
+ * @typedef {"return" | "end" | "correction" | "change" | "exchange" | "hand_over" | "customer"} ChangeKind
+ * @typedef {{ kind: ChangeKind, orderId: string, entries: number, returns: number, state: string, saleId?: string }} OrderChange
  * @typedef {{ kind: "new_order", orderId: string }} NewOrder
  * @typedef {{ kind: "debt_payment", userId: string, paymentId: string }} DebtPayment
- * @typedef {{ kind: "cash", till: string, shift: number, figure: "float_added" | "cash_in" | "cash_out", before: string }} CashMovement
+ * @typedef {{ kind: "shift", till: string, shift: number, fields: string[], state: string }} ShiftChange
+ * @typedef {{ kind: "card", cardId: string, operation: "VOID" | "NEW_CODE" }} CardChange
+ * @typedef {{ kind: "movement", productId: string, location: string | undefined, movementId: string }} Movement
+ * @typedef {{ kind: "items", orderId: string, state: string }} NewItems
  */
 
 const STORAGE_KEY = "counter/sent-steps";
@@ -41,13 +45,18 @@ export function noteStep(subject, step) {
   }
 }
 
+/** The fields that a step without an entry changes in its order. @type {Partial<Record<ChangeKind, string[]>>} */
+export const CHANGED_FIELDS = { hand_over: ["lines", "handed_over"], customer: ["user_id"] };
+
 /**
  * Note a step that changes an order, as the page shows it.
  * @param {import("../../shared/orders/refunds.js").Order} order @param {string} label
- * @param {OrderChange["kind"]} kind @param {string} [saleId] The id that an exchange's sale would have.
+ * @param {ChangeKind} kind @param {string} [saleId] The id that an exchange's sale would have.
  */
-export function noteChange({ order_id, number, entries, returns }, label, kind, saleId) {
-  const evidence = { kind, orderId: order_id, entries: entries.length, returns: returns.length, saleId };
+export function noteChange(order, label, kind, saleId) {
+  const { order_id, number, entries, returns } = order;
+  const state = JSON.stringify(order, CHANGED_FIELDS[kind] ?? []);
+  const evidence = { kind, orderId: order_id, entries: entries.length, returns: returns.length, state, saleId };
   noteStep(order_id, { label, order: { order_id, number }, evidence });
 }
 
@@ -58,8 +67,14 @@ export function noteSeen(orderId) {
   }
 }
 
-/** Remove the note of a subject once its request has a response. @template T @param {string} subject @param {Promise<T>} request */
-export async function awaitStep(subject, request) {
+/**
+ * Remove the note of a subject once its request has a response.
+ * @template T @param {string} subject @param {Promise<T>} request @param {Step} [step] The note, unless it is made already.
+ */
+export async function awaitStep(subject, request, step) {
+  if (step) {
+    noteStep(subject, step);
+  }
   try {
     const result = await request;
     noteStep(subject);

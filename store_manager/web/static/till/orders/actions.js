@@ -44,7 +44,7 @@ export function listActions(till, order, begin) {
     allows(order, "HAND_OVER") && isHere && may("fulfil_order") && step("hand_over"),
     allows(order, "RETURN") && till.mayAsk("return_items") && step("return"),
     allows(order, "RETURN") &&
-      till.mayAsk("exchange_items") && { ...step("exchange"), isBegun: Boolean(part?.isExchange) },
+      till.mayAsk("exchange_items") && { ...step("exchange"), isBegun: Boolean(part?.exchange) },
     allows(order, "CANCEL_UNITS") && isHere && may("place_order") && till.mayAsk("give_up_items") && step("swap"),
     allows(order, "CHANGE_ITEMS") &&
       isHere &&

@@ -7,6 +7,7 @@ import { Action } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { replaceCode } from "../new-code.js";
+import { awaitStep } from "../offline/sent-steps.js";
 
 const t = texts("counter");
 
@@ -30,7 +31,16 @@ export function OrderCards({ till, order }) {
         action: t("void_card"),
       };
       if (await confirm({ ...question, isDanger: true })) {
-        await callOnce("POST", "/gift-cards/{card_id}/voids", { path: { card_id }, body: {}, summary: [name] });
+        const request = callOnce("POST", "/gift-cards/{card_id}/voids", {
+          path: { card_id },
+          body: {},
+          summary: [name],
+        });
+        await awaitStep(card_id, request, {
+          label: t("void_card"),
+          order: { order_id: order.order_id, number: order.number },
+          evidence: { kind: "card", cardId: card_id, operation: "VOID" },
+        });
         till.say(t("voided"));
       }
     }

@@ -64,11 +64,12 @@ function savingToKeep({ till, cart, chosen, credit }) {
 
 /** Drop a kept saving when the goods of the exchange change. @param {Swap["cart"]} cart @param {string} contents */
 export function useSavingWhile(cart, contents) {
-  useLayoutEffect(() => {
+  function drop() {
     if (cart.basket.discounts[0]?.reason === t("kept_saving")) {
       cart.set(setDiscount(cart.basket, undefined, null));
     }
-  }, [contents]);
+  }
+  useLayoutEffect(() => drop, [contents]);
 }
 
 /** @param {Swap & { onOpen: () => void }} props */

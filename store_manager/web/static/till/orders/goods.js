@@ -53,7 +53,7 @@ import { chosenUnits, contentsOf, namedLine, UnitFields, withOpenPacks } from ".
 /** @import { Till } from "../till.js" */
 /** @import { Preview } from "./preview.js" */
 /** @import { Outcome } from "./outcome.js" */
-/** @import { Order } from "../../shared/orders/refunds.js" */
+/** @import { Order, Units } from "../../shared/orders/refunds.js" */
 
 const t = texts("orders");
 
@@ -91,29 +91,29 @@ function useBooking(till, cart) {
 }
 
 /** @param {Cart} cart */
-export function requireGoods(cart) {
+function requireGoods(cart) {
   if (cart.scans.entries.length > 0 || cart.isEmpty) {
     throw new Mistake(t(cart.scans.entries.length > 0 ? "scans_wait" : "no_goods"));
   }
 }
 
 /** Say that a total has taxes, which its lines may lack. @param {Cart} cart @param {string} name */
-export const nameTotal = (cart, name) =>
+const nameTotal = (cart, name) =>
   Object.values(cart.priced.taxes).some(Boolean) ? t("with_taxes", { name: t(name) }) : t(name);
 
 /** @param {Cart} cart */
-export const nameGoods = (cart) =>
+const nameGoods = (cart) =>
   cart.basket.lines.map(({ product, quantity }) => nameUnits({ name: nameOf(product), unit: product.unit }, quantity));
 
 /** @param {Till} till @param {Cart} cart @param {string} hint */
-export const drawCart = (till, cart, hint) =>
+const drawCart = (till, cart, hint) =>
   cart.isEmpty && cart.scans.entries.length === 0 ? h("p", { class: "soft" }, t(hint)) : h(CartLines, { till, cart });
 
 /** Return a text that changes with the goods of a cart. @param {Cart} cart */
-export const contentsOfCart = (cart) => [...nameGoods(cart), cart.scans.entries.length].join();
+const contentsOfCart = (cart) => [...nameGoods(cart), cart.scans.entries.length].join();
 
 /** Draw the tiles first, so that nothing that grows can move them. @param {Till} till @param {Cart} cart @param {ComponentChildren} form */
-export const withTiles = (till, cart, form) =>
+const withTiles = (till, cart, form) =>
   h(
     "div",
     { class: "goods-step" },
@@ -121,62 +121,105 @@ export const withTiles = (till, cart, form) =>
     h("div", { class: "card order-step" }, form),
   );
 
-/** The customer's group and tax exemption apply. Without them, the store refuses the total that the page expects. @param {Order} order @param {Cart} cart */
-export function useCustomerOf({ user_id }, cart) {
+/**
+ * What an exchange and a swap share: the cart of the new goods, and the form around the `chosen` old ones.
+ * @param {Till} till @param {Order} order @param {Units[]} chosen @param {Cart["basket"]} [basket]
+ */
+export function useNewGoods(till, order, chosen, basket) {
+  const cart = useCart(till, basket);
+  const [isDiscounting, setDiscounting] = useState(false);
+  useScanField(till, { label: t("scan_new"), cart });
+  useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
+  // The customer's group and tax exemption apply. Without them, the store refuses the total that the page expects.
   useEffect(() => {
-    if (user_id) {
-      call("GET", "/users/{user_id}", { path: { user_id } }).then(
+    if (order.user_id) {
+      call("GET", "/users/{user_id}", { path: { user_id: order.user_id } }).then(
         (user) => cart.setCustomer(customerOf(user)),
         () => {},
       );
     }
   }, []);
+  const inExchange = t("in_exchange", { items: nameGoods(cart).join(", ") });
+  const oldProducts = chosen.map(({ line }) => line.pack_of ?? line.product_id);
+  return {
+    cart,
+    inExchange,
+    /** Only the server knows whether the old units make up for a shortage of their product. */
+    certainShortages: cart.shortages.filter(({ product_id }) => !oldProducts.includes(product_id)),
+    require() {
+      if (chosen.length === 0) {
+        throw new Mistake(t("no_units"));
+      }
+      requireGoods(cart);
+    },
+    /** Return what a manager approves. @param {Preview} planned */
+    summarise: (planned) =>
+      summaryOf(order, chosen, [
+        inExchange,
+        ...(cart.request().discounts ?? []).map(
+          ({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`,
+        ),
+        ...(planned && isDue(planned) ? [t("to_pay", { amount: money(planned.due) })] : describePayback(planned)),
+      ]),
+    /** @param {string} name @param {bigint} credit */
+    drawValues: (name, credit) =>
+      figures([
+        [nameTotal(cart, "new_value"), money(cart.total)],
+        [t(name), moneyOf(-credit)],
+      ]),
+    /** @param {Omit<Parameters<typeof Form>[0], "children">} props @param {bigint} credit @param {ComponentChildren} above @param {ComponentChildren} below */
+    draw: (props, credit, above, below) =>
+      withTiles(till, cart, [
+        h(
+          Form,
+          { ...props, contents: `${contentsOf(chosen)} ${contentsOfCart(cart)}` },
+          above,
+          h("h3", null, t("goes_out")),
+          drawCart(till, cart, "scan_new"),
+          h(Rewards, { till, cart }),
+          h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
+          below,
+        ),
+        isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
+      ]),
+  };
 }
 
 /**
  * Leave out what a colleague has booked meanwhile, as during an approval. The entries of one step have the same time.
  * @param {Order["entries"]} added
  */
-function entriesOfExchange(added) {
+export function entriesOfExchange(added) {
   const own = added.filter(({ purpose }) => purpose === "EXCHANGE").at(-1) ?? added.at(-1);
   return added.filter(({ at }) => at === own?.at);
 }
 
+/** Until the upgrade is finished, a return may stay without its sale. A server of 1.5.0 sends no purpose. @param {Order["entries"][number]} entry */
+export const isHalfExchange = ({ reference, purpose, linked_order_id }) =>
+  reference === "Exchange" && purpose !== null && !linked_order_id;
+
 /** @param {Preview} preview */
-const isDue = (preview) => Number(preview?.due) > 0;
+export const isDue = (preview) => Number(preview?.due) > 0;
 
 /** Tell whether an exchange leaves something to pay back. @param {Preview} preview */
 export const paysBack = (preview) => Number(preview?.refund) > Number(preview?.total);
 
 /** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
 export function Exchange({ till, order, onEnd }) {
-  const cart = useCart(till);
-  const form = useForm({ restock: true, method: "" });
-  const { book, question } = useBooking(till, cart);
-  const path = { order_id: order.order_id };
-  useScanField(till, { label: t("scan_new"), cart });
-  useCustomerOf(order, cart);
+  const begun = till.partPayments.open.find(({ id }) => id === order.order_id)?.exchange;
+  const form = useForm(begun?.values ?? { restock: true, method: "" });
   const opened = withOpenPacks(order, form.values);
   const chosen = chosenUnits(opened, form.values, unitsToReturn);
+  const goods = useNewGoods(till, order, chosen, begun?.basket);
+  const { cart } = goods;
+  const { book, question } = useBooking(till, cart);
+  const path = { order_id: order.order_id };
   const asked = { items: chosen.map(namedLine), exchange_total: cart.total, method: form.values.method || undefined };
   const preview = usePreview(order, "returns", chosen.length > 0 ? asked : null);
   const credit = unitsOf(preview.figures?.refund ?? "0");
   const due = unitsOf(preview.figures?.due ?? cart.total);
-  const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
-  // Only the server knows whether the units that come back become available.
-  const restocked = form.values.restock ? chosen.map(({ line }) => line.pack_of ?? line.product_id) : [];
-  const shortages = cart.shortages.filter(({ product_id }) => !restocked.includes(product_id));
-  const [isDiscounting, setDiscounting] = useState(false);
-  useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
-
-  /** End the step if the order is no longer the one that it shows. @param {string} sentence */
-  async function endIfChanged(sentence) {
-    const isChanged = versionOf(await call("GET", "/orders/{order_id}", { path })) !== versionOf(order);
-    if (isChanged) {
-      await onEnd({ kind: "bad", sentences: [t(sentence)] });
-    }
-    return isChanged;
-  }
+  const shortages = form.values.restock ? goods.certainShortages : cart.shortages;
+  const readOrder = () => call("GET", "/orders/{order_id}", { path });
 
   /** @param {Payment[]} payments @param {Paid[]} [paid] */
   async function exchange(payments, paid = []) {
@@ -195,15 +238,9 @@ export function Exchange({ till, order, onEnd }) {
       location: till.namedLocation,
       method: (paysBack(planned) && method) || undefined,
     };
-    const difference =
-      planned && isDue(planned) ? [t("to_pay", { amount: money(planned.due) })] : describePayback(planned);
-    const summary = summaryOf(order, chosen, [
-      t("in_exchange", { items: nameGoods(cart).join(", ") }),
-      ...(discounts ?? []).map(({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`),
-      ...difference,
-    ]);
-    if (await endIfChanged("changed_meanwhile")) {
-      return;
+    const summary = goods.summarise(planned);
+    if (versionOf(await readOrder()) !== versionOf(order)) {
+      return onEnd({ kind: "bad", sentences: [t("changed_meanwhile")] });
     }
     /** @param {string} key */
     function note(key) {
@@ -236,19 +273,19 @@ export function Exchange({ till, order, onEnd }) {
           ],
         });
       } catch (error) {
-        if (!(error instanceof Refused && (await endIfChanged("exchange_interrupted")))) {
+        if (
+          !(error instanceof Refused && (await readOrder()).entries.slice(order.entries.length).some(isHalfExchange))
+        ) {
           throw error;
         }
+        await onEnd({ kind: "bad", sentences: [t("exchange_interrupted")] });
       }
     }
     await sendAllowingShort({ till, cart, action: "sell" }, (flag) => book(() => send(flag)), shortages);
   }
 
   async function onSubmit() {
-    if (chosen.length === 0) {
-      throw new Mistake(t("no_units"));
-    }
-    requireGoods(cart);
+    goods.require();
     if (await confirmShortages({ till, cart, action: "sell" }, shortages)) {
       await (isDue(await preview.settle()) ? cart.setPaying(true) : exchange([]));
     }
@@ -257,10 +294,7 @@ export function Exchange({ till, order, onEnd }) {
   if (question) {
     return question;
   }
-  const values = figures([
-    [nameTotal(cart, "new_value"), money(cart.total)],
-    [t("returned_value"), moneyOf(-credit)],
-  ]);
+  const values = goods.drawValues("returned_value", credit);
   if (cart.isPaying && due > 0n) {
     const step = {
       till,
@@ -271,35 +305,20 @@ export function Exchange({ till, order, onEnd }) {
     };
     return h(
       OrderPayment,
-      { ...step, order, isExchange: true },
-      h("div", { class: "card stack" }, h("p", null, t("in_exchange", { items: nameGoods(cart).join(", ") })), values),
+      { ...step, order, exchange: { basket: cart.basket, values: form.values } },
+      h("div", { class: "card stack" }, h("p", null, goods.inExchange), values),
     );
   }
   const nextStep = chosen.length > 0 ? t("to_pay", { amount: moneyOf(due) }) : t("choose_returned");
   const summary = due > 0n && !preview.hasFailed ? h(Notice, null, h("strong", null, nextStep)) : preview.notice;
-  return withTiles(till, cart, [
-    h(
-      Form,
-      {
-        form,
-        submit: t(due > 0n && chosen.length > 0 ? "to_payment" : "exchange_now"),
-        onSubmit,
-        onCancel: () => onEnd(null),
-        summary,
-        contents,
-      },
-      h("h3", null, t("comes_back")),
-      h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true }),
-      h(RestockField, { form }),
-      h("h3", null, t("goes_out")),
-      drawCart(till, cart, "scan_new"),
-      h(Rewards, { till, cart }),
-      h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
-      values,
-      paysBack(preview.figures) && h(RefundMethod, null),
-    ),
-    isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
-  ]);
+  const submit = t(due > 0n && chosen.length > 0 ? "to_payment" : "exchange_now");
+  const units = h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true });
+  return goods.draw(
+    { form, submit, onSubmit, onCancel: () => onEnd(null), summary },
+    credit,
+    [h("h3", null, t("comes_back")), units, h(RestockField, { form })],
+    [values, paysBack(preview.figures) && h(RefundMethod, null)],
+  );
 }
 
 /** @param {string} key */

@@ -9,17 +9,26 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { noteStep } from "../offline/sent-steps.js";
+import { readBasketOfOrder } from "../basket/order-basket.js";
+import { contentOf } from "../checkout.js";
+import { CHANGED_FIELDS, noteStep } from "../offline/sent-steps.js";
+import { entriesOfExchange, isHalfExchange } from "./goods.js";
 import { moneyToGive } from "./outcome.js";
 
 /** @import { Order } from "../../shared/orders/refunds.js" */
-/** @import { CashMovement, DebtPayment, Evidence, NewOrder, OrderChange, SentStep } from "../offline/sent-steps.js" */
+/** @import { Till } from "../till.js" */
+/** @import { CardChange, DebtPayment, Movement, NewItems, NewOrder, OrderChange, SentStep, ShiftChange } from "../offline/sent-steps.js" */
 /** @typedef {{ orderId?: string, sentences: string[], isPartial?: boolean } | null} Found Null if the step was not recorded. */
 
 const t = texts("orders");
 
 /** A request that the closed tab has sent may run this long. */
 const MAX_REQUEST_MS = 20_000;
+/** The time of a note may be this far from the store's. */
+const MAX_CLOCK_ERROR_MS = 60_000;
+
+/** @param {boolean} isRecorded @returns {Found} */
+const foundIf = (isRecorded) => (isRecorded ? { sentences: [] } : null);
 
 /** @param {unknown} error */
 const ignoreAbsence = (error) => (error instanceof Refused && error.status === 404 ? null : Promise.reject(error));
@@ -50,12 +59,15 @@ async function findChange(before, till) {
   }
   const added = order.entries.slice(before.entries);
   if (kind === "exchange") {
-    return findExchange(order, added, before.saleId, till);
+    return findExchange(order, entriesOfExchange(added.filter((one) => one.till === till)), before.saleId);
+  }
+  if (kind === "hand_over" || kind === "customer") {
+    return foundIf(JSON.stringify(order, CHANGED_FIELDS[kind]) !== before.state);
   }
   // The step has named the order's version, so only the very next change can be its own.
   const [first] = added;
   if (kind === "correction") {
-    return first?.kind === "CORRECTION" ? { orderId, sentences: [] } : null;
+    return foundIf(first?.kind === "CORRECTION");
   }
   const entries = added.filter(({ at }) => at === first.at);
   const hasReturn = order.returns.length > before.returns;
@@ -69,56 +81,84 @@ async function findChange(before, till) {
 }
 
 /**
- * An exchange names no version, and a server that dies may leave its return without its sale.
- * @param {Order} order @param {Order["entries"]} added
- * @param {string | undefined} saleId @param {string | null} till @returns {Promise<Found>}
+ * A return that names its sale has decided the exchange, even if recovery has yet to finish that sale.
+ * @param {Order} order @param {Order["entries"]} entries @param {string | undefined} saleId @returns {Promise<Found>}
  */
-async function findExchange(order, added, saleId, till) {
-  const credit = added.find((entry) => entry.purpose === "EXCHANGE" && entry.till === till);
-  const id = credit?.linked_order_id ?? saleId; // after a failed attempt, the sale has another id
-  const sale = id && (await findOrder(id));
-  const entries = added.filter(({ at }) => at === credit?.at);
-  if (!sale) {
-    const sentences = [t("exchange_interrupted"), ...moneyToGive(order, entries)];
-    return credit ? { orderId: order.order_id, sentences, isPartial: true } : null;
+async function findExchange(order, entries, saleId = "") {
+  const credit = entries.find(({ purpose }) => purpose === "EXCHANGE");
+  const orderId = credit?.linked_order_id ?? saleId;
+  const sale = await findOrder(orderId);
+  const number = sale?.number ?? credit?.linked_order_number;
+  const payments = sale?.entries.filter(({ kind }) => kind === "PAYMENT") ?? [];
+  const money = moneyToGive(order, [...entries, ...payments]);
+  if (number) {
+    return { orderId, sentences: [t("new_order_number", { number }), ...money] };
   }
-  const money = moneyToGive(order, [...entries, ...sale.entries.filter(({ kind }) => kind === "PAYMENT")]);
-  return { orderId: sale.order_id, sentences: [t("new_order_number", { number: sale.number }), ...money] };
+  return entries.some(isHalfExchange) ? { sentences: [t("exchange_interrupted"), ...money], isPartial: true } : null;
 }
 
 /** @param {DebtPayment} evidence @returns {Promise<Found>} */
 async function findDebtPayment({ userId, paymentId }) {
   const receipt = await readPage(`/users/${userId}/account/payments/${paymentId}/receipt.html`).catch(ignoreAbsence);
-  return receipt && { sentences: [] };
+  return foundIf(Boolean(receipt));
 }
 
-/** @param {CashMovement} evidence @returns {Promise<Found>} */
-async function findCashMovement({ till, shift, figure, before }) {
+/** @param {ShiftChange} evidence */
+async function findShiftChange({ till, shift, fields, state }) {
   const present = await call("GET", "/tills/{till}/shifts/{shift}", { path: { till, shift }, quiet: true });
-  return Number(present[figure]) > Number(before) ? { sentences: [] } : null;
+  return foundIf(JSON.stringify(present, fields) !== state);
 }
 
-/** @param {Evidence} evidence @param {string | null} till */
-function findOutcome(evidence, till) {
+/** @param {CardChange} evidence @param {number} since @returns {Promise<Found>} */
+async function findCardChange({ cardId, operation }, since) {
+  const { operations } = await call("GET", "/gift-cards/{card_id}", { path: { card_id: cardId }, quiet: true });
+  const isRecorded = operations.some(({ kind, at }) => kind === operation && Date.parse(at ?? "") > since);
+  return isRecorded ? { sentences: operation === "NEW_CODE" ? [t("code_not_shown")] : [] } : null;
+}
+
+/** @param {Movement} evidence @param {number} since @param {string} [cursor] @returns {Promise<Found>} */
+async function findMovement(evidence, since, cursor) {
+  const request = {
+    path: { product_id: evidence.productId },
+    query: { location: evidence.location, cursor },
+    quiet: true,
+  };
+  const page = await call("GET", "/stocks/{product_id}/movements", request).catch(ignoreAbsence);
+  const movements = page?.movements ?? [];
+  const isRecorded = movements.some(({ movement_id }) => movement_id === evidence.movementId);
+  const mayBeOlder = !isRecorded && movements.every(({ created_at }) => Date.parse(created_at ?? "") > since);
+  return mayBeOlder && page?.next ? findMovement(evidence, since, page.next) : foundIf(isRecorded);
+}
+
+/** @param {NewItems} evidence @param {Till} till */
+async function findNewItems({ orderId, state }, till) {
+  const { order } = await readBasketOfOrder(orderId, till);
+  return foundIf(Boolean(order && contentOf(order) !== state));
+}
+
+/** @param {SentStep} step @param {Till} till */
+function findOutcome({ evidence, at }, till) {
   switch (evidence.kind) {
     case "new_order":
       return findNewOrder(evidence);
     case "debt_payment":
       return findDebtPayment(evidence);
-    case "cash":
-      return findCashMovement(evidence);
+    case "shift":
+      return findShiftChange(evidence);
+    case "card":
+      return findCardChange(evidence, at - MAX_CLOCK_ERROR_MS);
+    case "movement":
+      return findMovement(evidence, at - MAX_CLOCK_ERROR_MS);
+    case "items":
+      return findNewItems(evidence, till);
     default:
-      return findChange(evidence, till);
+      return findChange(evidence, till.code ?? null);
   }
 }
 
-/** @param {{ till: import("../till.js").Till, step: SentStep }} props */
+/** @param {{ till: Till, step: SentStep }} props */
 export function InterruptedStep({ till, step }) {
-  const {
-    data: outcome,
-    error,
-    reload,
-  } = useLoad(() => findOutcome(step.evidence, till.code ?? null), [till.isOnline]);
+  const { data: outcome, error, reload } = useLoad(() => findOutcome(step, till), [till.isOnline]);
   useEffect(() => {
     const timer = setTimeout(reload, MAX_REQUEST_MS);
     return () => clearTimeout(timer);

@@ -56,8 +56,16 @@ const DIALOGS = {
 
 /** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "swap"} Step */
 
-/** @type {Partial<Record<Step, import("../offline/sent-steps.js").OrderChange["kind"]>>} */
-const CHANGES_OF_MONEY = { return: "return", refund: "return", cancel: "end", correct: "correction" };
+/** @type {Partial<Record<Step, import("../offline/sent-steps.js").ChangeKind>>} */
+const NOTED_STEPS = {
+  return: "return",
+  refund: "return",
+  cancel: "end",
+  correct: "correction",
+  hand_over: "hand_over",
+  customer: "customer",
+  other_customer: "customer",
+};
 
 /** @param {{ till: Till, id: string, deposit: string }} props */
 export function OrderPage({ till, id, deposit }) {
@@ -90,7 +98,7 @@ export function OrderPage({ till, id, deposit }) {
 
   /** @param {Order} order @param {Promise<Order>} request @param {string} sentence */
   async function finish(order, request, sentence) {
-    const change = step && CHANGES_OF_MONEY[step];
+    const change = step && NOTED_STEPS[step];
     if (change) {
       noteChange(order, t(`step_${step}`), change);
     }

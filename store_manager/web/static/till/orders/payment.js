@@ -20,9 +20,9 @@ export const forgetParts = (till, orderId) => till.partPayments.forget(orderId).
 /**
  * The children say what is paid for. `onPay` calls `forgetParts` as soon as the store has booked them.
  * `requestOf` returns what `onPay` will send, if that can be sent again without a person.
- * @param {Omit<Props, "onPay"> & { order: import("../../shared/orders/refunds.js").Order, isExchange?: boolean, children?: import("../../ui/preact.js").ComponentChildren, requestOf?: (payments: Payment[], paid: Paid[]) => Sent, onPay: (payments: Payment[], paid: Paid[], sent?: Sent) => Promise<unknown> }} props
+ * @param {Omit<Props, "onPay"> & { order: import("../../shared/orders/refunds.js").Order, exchange?: import("../offline/part-payments.js").Exchange, children?: import("../../ui/preact.js").ComponentChildren, requestOf?: (payments: Payment[], paid: Paid[]) => Sent, onPay: (payments: Payment[], paid: Paid[], sent?: Sent) => Promise<unknown> }} props
  */
-export function OrderPayment({ order, isExchange = false, children, requestOf, ...step }) {
+export function OrderPayment({ order, exchange, children, requestOf, ...step }) {
   const { order_id: id, number } = order;
   const { till } = step;
   const stored = useLoad(async () => {
@@ -46,7 +46,7 @@ export function OrderPayment({ order, isExchange = false, children, requestOf, .
    * @param {Tender[]} tenders @param {{ sent?: Sent, isInDoubt?: boolean }} [state]
    */
   async function save(tenders, state) {
-    const payment = { id, order: { order_id: id, number }, isExchange, tenders, ...state };
+    const payment = { id, order: { order_id: id, number }, exchange, tenders, ...state };
     const isOwn = await till.partPayments.save(payment).catch(() => {
       till.say(t("no_storage"), "bad");
       return true;

@@ -1,54 +1,31 @@
 // The step in which paid goods that have not left are swapped for others, by one request.
 
-import { sum } from "../../shared/amounts.js";
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { targetOf } from "../../shared/orders/corrections.js";
-import { figures, moneyOf, unitsOf } from "../../shared/orders/labels.js";
-import { unitsToHandOver, unpacked } from "../../shared/orders/refunds.js";
+import { unitsOf } from "../../shared/orders/labels.js";
+import { unitsToHandOver } from "../../shared/orders/refunds.js";
 import { callOnce, Refused } from "../../ui/api.js";
-import { Mistake } from "../../ui/errors.js";
-import { Form, useForm } from "../../ui/form.js";
+import { useForm } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { useCart } from "../basket/cart-lines.js";
-import { Rewards } from "../basket/rewards.js";
 import { refresh } from "../checkout.js";
 import { awaitStep, noteChange } from "../offline/sent-steps.js";
-import { DiscountDialog } from "../sale-dialogs.js";
-import { useScanField } from "../scan/scan-field.js";
 import { sendAllowingShort } from "../shortages.js";
-import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
-import {
-  contentsOfCart,
-  drawCart,
-  nameGoods,
-  nameTotal,
-  paysBack,
-  requireGoods,
-  useCustomerOf,
-  withTiles,
-} from "./goods.js";
+import { isDue, paysBack, useNewGoods } from "./goods.js";
 import { carryOutcome, outcomeOf } from "./outcome.js";
-import { describePayback, usePreview } from "./preview.js";
+import { usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
-import { summaryOf } from "./steps.js";
-import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
+import { chosenUnits, namedLine, typedUnits, UnitFields } from "./units.js";
 
-/** @import { Order, Units } from "../../shared/orders/refunds.js" */
-/** @import { Flag, Shortage } from "../shortages.js" */
+/** @import { Order } from "../../shared/orders/refunds.js" */
+/** @import { Flag } from "../shortages.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Outcome } from "./outcome.js" */
 
 const t = texts("orders");
-
-/** Tell whether the cancelled units make up for a shortage. @param {Units[]} chosen @param {Shortage} shortage */
-function isMadeUpBy(chosen, { product_id, requested, available }) {
-  const freed = chosen.map(unpacked).filter(({ line }) => line.product_id === product_id);
-  return requested - available <= sum(freed.map(({ quantity }) => BigInt(quantity)));
-}
 
 /** Open the new order with the outcome. @param {Order} before @param {import("../../ui/api.js").Schema<"Swap">} done */
 function showSwapped(before, { old_order, new_order }) {
@@ -64,33 +41,23 @@ function showSwapped(before, { old_order, new_order }) {
 
 /** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
 export function Swap({ till, order, onEnd }) {
-  const cart = useCart(till);
   const hasOneLine = order.lines.filter((line) => unitsToHandOver(line) > 0).length === 1;
   const form = useForm({ ...(hasOneLine && typedUnits(order, unitsToHandOver)), method: "" });
-  const [isDiscounting, setDiscounting] = useState(false);
-  useScanField(till, { label: t("scan_new"), cart });
-  useCustomerOf(order, cart);
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
+  const goods = useNewGoods(till, order, chosen);
+  const { cart } = goods;
   const cancelled = chosen.map(namedLine);
   const method = form.values.method || undefined;
   const asked = { items: cancelled, swap_total: cart.total, method };
   const preview = usePreview(order, "cancellations", chosen.length > 0 ? asked : null);
   const { refund = "0", due = "0" } = preview.figures ?? {};
-  useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
 
   /** @param {Flag} flag */
   async function send(flag) {
-    const planned = await preview.settle();
+    const summary = goods.summarise(await preview.settle());
     const { items, discounts = [], expected_total, apply_promotions, promotion_codes } = cart.request();
-    const summary = summaryOf(order, chosen, [
-      t("in_exchange", { items: nameGoods(cart).join(", ") }),
-      ...discounts.map(({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`),
-      ...(planned && Number(planned.due) > 0
-        ? [t("to_pay", { amount: money(planned.due) })]
-        : describePayback(planned)),
-    ]);
-    const goods = { items, discounts, expected_total, apply_promotions, promotion_codes, ...flag };
-    const body = { ...goods, cancelled, method, till: till.code };
+    const basket = { items, discounts, expected_total, apply_promotions, promotion_codes, ...flag };
+    const body = { ...basket, cancelled, method, till: till.code };
     noteChange(order, t("step_swap"), "end");
     const request = callOnce("POST", "/orders/{order_id}/swaps", { ...targetOf(order), body, summary });
     showSwapped(order, await awaitStep(order.order_id, request));
@@ -111,39 +78,18 @@ export function Swap({ till, order, onEnd }) {
   }
 
   async function onSubmit() {
-    if (chosen.length === 0) {
-      throw new Mistake(t("no_units"));
-    }
-    requireGoods(cart);
-    const shortages = cart.shortages.filter((one) => !isMadeUpBy(chosen, one));
+    goods.require();
     const sendHeld = (/** @type {Flag} */ flag) => cart.hold(() => send(flag));
-    await sendAllowingShort({ till, cart, action: "order" }, sendHeld, shortages).catch(handleRefusal);
+    await sendAllowingShort({ till, cart, action: "order" }, sendHeld, goods.certainShortages).catch(handleRefusal);
   }
 
   const toPay = h(Notice, null, h("strong", null, t("to_pay", { amount: money(due) })));
-  return withTiles(till, cart, [
-    h(
-      Form,
-      {
-        form,
-        submit: t("swap_now"),
-        onSubmit,
-        onCancel: () => onEnd(null),
-        summary: !cart.isEmpty && (Number(due) > 0 ? toPay : preview.notice),
-        contents: `${contentsOf(chosen)} ${contentsOfCart(cart)}`,
-      },
-      h("h3", null, t("swap_out")),
-      h(UnitFields, { order, form, available: unitsToHandOver }),
-      h("h3", null, t("goes_out")),
-      drawCart(till, cart, "scan_new"),
-      h(ExchangeDiscount, { till, cart, chosen, credit: unitsOf(refund), onOpen: () => setDiscounting(true) }),
-      (paysBack(preview.figures) || method) && !cart.isEmpty && h(RefundMethod, null),
-      figures([
-        [nameTotal(cart, "new_value"), money(cart.total)],
-        [t("swap_value"), moneyOf(-unitsOf(refund))],
-      ]),
-      h(Rewards, { till, cart }),
-    ),
-    isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
-  ]);
+  const summary = !cart.isEmpty && (isDue(preview.figures) ? toPay : preview.notice);
+  const hasRest = (paysBack(preview.figures) || method) && !cart.isEmpty;
+  return goods.draw(
+    { form, submit: t("swap_now"), onSubmit, onCancel: () => onEnd(null), summary },
+    unitsOf(refund),
+    [h("h3", null, t("swap_out")), h(UnitFields, { order, form, available: unitsToHandOver })],
+    [hasRest && h(RefundMethod, null), goods.drawValues("swap_value", unitsOf(refund))],
+  );
 }

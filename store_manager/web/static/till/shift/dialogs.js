@@ -13,7 +13,7 @@ import { Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { isMoney } from "../basket/tenders.js";
-import { awaitStep, noteStep } from "../offline/sent-steps.js";
+import { awaitStep } from "../offline/sent-steps.js";
 import { listTenders } from "../payment-step.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -25,20 +25,28 @@ const t = texts("shift");
 const USUAL_REASONS = { IN: ["change", "from_safe"], OUT: ["bank", "expense", "to_safe"] };
 const FIGURES = /** @type {const} */ ({ FLOAT: "float_added", IN: "cash_in", OUT: "cash_out" });
 
+/**
+ * Await a request that changes these fields of a shift, which is as the page shows it.
+ * @param {Shift} shown @param {(keyof Shift)[]} fields @param {string} label @param {Promise<unknown>} request
+ */
+export function awaitShiftStep(shown, fields, label, request) {
+  const { till, shift } = shown;
+  const state = JSON.stringify(shown, fields);
+  return awaitStep(fields.join(), request, { label, evidence: { kind: "shift", till, shift, fields, state } });
+}
+
 /** @param {{ kind: "FLOAT" | "IN" | "OUT", shift: Shift, onClose: () => unknown }} props */
 export function CashDialog({ kind, shift: shown, onClose }) {
   const { till, shift } = shown;
   const form = useForm({ amount: "", note: "" });
   /** @param {Values} values */
   async function onSubmit({ amount, note }) {
-    const figure = FIGURES[kind];
     const label = `${t(`record_${kind}`)} · ${money(amount)}`;
-    noteStep(figure, { label, evidence: { kind: "cash", till, shift, figure, before: shown[figure] } });
     const request = callOnce("POST", "/tills/{till}/shifts/{shift}/cash-movements", {
       path: { till, shift },
       body: { kind, amount, note },
     });
-    await awaitStep(figure, request).catch((error) => {
+    await awaitShiftStep(shown, [FIGURES[kind]], label, request).catch((error) => {
       const isTooMuch = error instanceof Refused && error.code === "INSUFFICIENT_BALANCE";
       throw isTooMuch ? new Mistake(t("too_much_out")) : error;
     });
@@ -104,11 +112,9 @@ export function ClosingDialog({ till, shift: first, onClose, onClosed }) {
       return;
     }
     try {
-      await call("POST", "/tills/{till}/shifts/{shift}/closing", {
-        path,
-        version: versionOf(shift),
-        body: { counted, left_in_drawer: left, note },
-      });
+      const body = { counted, left_in_drawer: left, note };
+      const request = call("POST", "/tills/{till}/shifts/{shift}/closing", { path, version: versionOf(shift), body });
+      await awaitShiftStep(shift, ["closed_at"], t("close"), request);
     } catch (error) {
       if (error instanceof Refused && error.code === "VERSION_STALE") {
         setShift(await call("GET", "/tills/{till}/shifts/{shift}", { path }));

@@ -26,7 +26,12 @@ function printButton({ order_id, entry, number, user_id, payment_id }) {
 }
 
 /** Money goes out with a sale only if its deposit was higher than its total. @param {Schema<"TillReceipt">} receipt */
-const explain = ({ kind, amount }) => kind === "SALE" && Number(amount) < 0 && t("rest_of_deposit");
+function explain({ kind, purpose, amount }) {
+  if (purpose) {
+    return t(kind === "REFUND" ? "old_goods" : "new_goods");
+  }
+  return kind === "SALE" && Number(amount) < 0 && t("rest_of_deposit");
+}
 
 /** @param {{ shift: Schema<"Shift"> }} props */
 export function Receipts({ shift: { till, shift, receipts: count } }) {
@@ -53,7 +58,7 @@ export function Receipts({ shift: { till, shift, receipts: count } }) {
       columns: [
         {
           title: t("receipt"),
-          cell: ({ kind, number }) => t(`receipt_${kind}`, { number }),
+          cell: ({ kind, purpose, number }) => t(`receipt_${purpose ?? kind}`, { number }),
           note: (receipt) =>
             [time(receipt.at), signedBy(receipt.made_by), explain(receipt)].filter(Boolean).join(" · "),
         },

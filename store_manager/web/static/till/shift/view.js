@@ -18,7 +18,7 @@ import { DrawerButton } from "../equipment/view.js";
 import { icon } from "../icons.js";
 import { useLastKnown } from "../offline/known-views.js";
 import { keyFigure, PaneHead, Panes } from "../panes.js";
-import { CashDialog, ClosingDialog } from "./dialogs.js";
+import { awaitShiftStep, CashDialog, ClosingDialog } from "./dialogs.js";
 import { Receipts } from "./receipts.js";
 
 /** @import { Till } from "../till.js" */
@@ -99,7 +99,7 @@ function Report({ code, shift }) {
     "div",
     { class: "report-page" },
     h(PaneHead, { title: t("shift_number", { shift }), back: [href("shift"), t("to_open_shift")] }),
-    loaded(load, (report) => h(ShiftReport, { shift: report, reload: load.reload })),
+    loaded(load, (report) => h(ShiftReport, { shift: report, reload: load.reload, awaitStep: awaitShiftStep })),
   );
 }
 
