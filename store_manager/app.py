@@ -34,7 +34,7 @@ from store_manager.controllers.reports import (
 )
 from store_manager.controllers.reports import promotions as promotion_report
 from store_manager.controllers.ring import cluster, ring_page
-from store_manager.controllers.shop import locations, office_page, promotions, shop, till_page
+from store_manager.controllers.shop import locations, office_page, promotion_overlaps, shop, till_page
 from store_manager.controllers.spreadsheets import spreadsheets
 from store_manager.controllers.stock import stocks
 from store_manager.controllers.system import backups, explanations, health
@@ -76,7 +76,7 @@ NAMESPACES = (
     gift_cards.ns,
     shop.ns,
     locations.ns,
-    promotions.ns,
+    promotion_overlaps.ns,
     sales_reports.ns,
     breakdowns.ns,
     margins.ns,

@@ -25,6 +25,20 @@ def choose(page, part, product):
     page.wait(lambda: product["name"] in page.dialog(), "the chosen product")
 
 
+def compare_with_half_price(page, tea):
+    """The form says which offer wins, and follows what is typed."""
+    page.click("Half")
+    page.see("This offer wins.", "With Tea time, it would be $8.00.")
+    page.driver.execute_script("scrollTo(0, document.body.scrollHeight)")
+    page.check("promotion-overlaps")
+    page.fill("Percent off", "10")
+    page.see(
+        "Tea time wins.", f"3 \u00d7 {tea['name']}", "$8.00 instead of $12.00. With this offer, it would be $10.80."
+    )
+    page.click("Save")
+    assert "10% off everything" in page.row("Half")
+
+
 def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, site):
     family = f"Tea {unique_word()}"
     tea = site.product(family=family, options={"Size": "Small"}, price="4.00", quantity=12)
@@ -61,9 +75,7 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.see("Cost of promotions $4.00", "Tea time 1 3 $4.00 $8.00")
     site.post("/promotions", {"name": "Half", "kind": "each", "percent": 50})
     page.open("/office#/promotions")
-    page.click("Move Half up")
-    page.wait(lambda: page.find("button", "Move Tea time up") and page.find("button", "Move Half down"), "the order")
-    assert sell(site, tea, 3, apply_promotions=True)["discount"] == "6.00"
+    compare_with_half_price(page, tea)
     page.click("Half")
     page.click("Delete")
     page.click("Delete")

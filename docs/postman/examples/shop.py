@@ -19,6 +19,7 @@ PROMOTIONS = (
     ),
     Example("change_promotion", body={"name": "Tea week"}),
     Example("get_promotion"),
+    Example("find_promotion_overlaps", body={"kind": "each", "percent": 30, "categories": ["Tea"]}),
     Example("list_promotions"),
     Example(
         "make_sale",

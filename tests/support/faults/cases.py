@@ -66,6 +66,7 @@ STORES_NOTHING = {
     "check_availability": "reads the stocks of more products than a URL can name",
     "check_erasures": "reads more customers than a URL can name",
     "find_gift_card": "reads a card by its code, which must not be in a URL",
+    "find_promotion_overlaps": "prices example baskets",
     "preview_cancellation": "plans a step of an order",
     "preview_change": "plans a step of an order",
     "preview_repetition": "plans a step of an order",

@@ -113,7 +113,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"GET /journal/method-change{part}" for part in ("", "/export", "/notice")),
         "DELETE /journal/method-change/notice",
         *("GET /shop", "PATCH /shop", "GET /shop/presets"),
-        "GET /promotions/{promotion_id}/barcode.svg",
+        *("GET /promotions/{promotion_id}/barcode.svg", "POST /promotions/overlaps"),
         *("PUT /shop/favourites", "GET /promotions", "POST /promotions", "GET /orders/reports/promotions"),
         *(f"{method} /promotions/{{promotion_id}}" for method in ("GET", "PATCH", "DELETE")),
         *("GET /locations", "POST /locations", "GET /locations/{location}", "PATCH /locations/{location}"),
@@ -326,6 +326,7 @@ def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operati
             "POST /gift-cards/lookup",
             "POST /orders/quote",
             "POST /orders/quote.html",
+            "POST /promotions/overlaps",
             "POST /catalogue/availability",
             "POST /restore/erasure-checks",
         ):
@@ -347,7 +348,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
         safe_to_repeat = ("/gift-cards", "/lookup", "/closing", "/quote", "/preview", "/restoration", "/review")
-        if name.endswith((*safe_to_repeat, "/credit-note-waivers")):
+        if name.endswith((*safe_to_repeat, "/credit-note-waivers", "/overlaps")):
             continue
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue

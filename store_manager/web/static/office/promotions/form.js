@@ -18,6 +18,7 @@ import { columns } from "../record.js";
 import { opener, Section } from "../section.js";
 import { Chosen, GoodsDialog } from "./goods.js";
 import { KitFigures, KitParts, KitPartsDialog } from "./kit.js";
+import { Overlaps } from "./overlaps.js";
 import { ALL_GOODS, dealOf, firstParts, goodsOf, hasTiers, SORTS, termsOf } from "./sorts.js";
 import { emptyGroups, findTierMistake, GroupChoice, readTiers, Steps, tierValuesOf } from "./tiers.js";
 import { clockOf, describe, describeDates, describeLimits, leastAmount, useProductNames } from "./words.js";
@@ -261,6 +262,8 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
     { class: "deal-preview", role: "status" },
     deal ? [h("strong", null, describe(deal)), ` ${describeDates(limits)}. ${describeLimits(limits)}`] : t("preview"),
   );
+  const { code, barcode, ...scope } = limits;
+  const planned = deal && { ...termsOf(deal), ...scope, promotion_id: promotion?.promotion_id };
   const submit = promotion ? texts("ui")("save") : t("create");
   return h(
     "div",
@@ -307,6 +310,7 @@ export function PromotionForm({ promotion, firstSort = "each", model, group }) {
           ),
         ],
       ),
+      h(Overlaps, { planned }),
     ),
     choosing !== null &&
       isKit &&

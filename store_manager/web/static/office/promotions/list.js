@@ -8,7 +8,7 @@ import { useListState } from "../../ui/list/address.js";
 import { Chip } from "../../ui/list/chips.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad } from "../../ui/loading.js";
-import { Action, Empty } from "../../ui/notice.js";
+import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
@@ -39,8 +39,7 @@ export function Overview() {
   const goods = all.flatMap((one) => [one, ...one.parts]);
   useProductNames(goods.flatMap(({ products }) => (products.length > MAX_NAMED ? [] : products)));
 
-  // Kits come first. Tiers, and then the savings from a minimum spend, come last wherever they stand.
-  const open = all.filter((one) => one.status !== "ENDED").sort((one, other) => rankOf(one) - rankOf(other));
+  const open = all.filter((one) => one.status !== "ENDED");
   const ended = all.filter((one) => one.status === "ENDED").reverse();
   const warningOf = useKitWarnings(all);
   const showsKits = state.values.status === "kits";
@@ -49,30 +48,6 @@ export function Overview() {
   const rows = (showsKits ? kits : state.values.status === "ended" ? ended : open).filter((one) =>
     hasWords(state.words, [one.name, one.code, one.barcode, describe(dealOf(one))]),
   );
-  const showsOrder = !state.isFiltered && open.length > 1;
-
-  /** The first of its rank moves down, and the others up. @param {Promotion} promotion */
-  function moveButton(promotion) {
-    const peers = open.filter((one) => rankOf(one) === rankOf(promotion));
-    const place = peers.indexOf(promotion);
-    const [earlier, later] = peers.slice(Math.max(place - 1, 0));
-    async function run() {
-      await call("PATCH", "/promotions/{promotion_id}", {
-        path: { promotion_id: later.promotion_id },
-        body: { position: earlier.position },
-      });
-      await load.reload();
-    }
-    const { name } = promotion;
-    const label = place > 0 ? t("move_up", { name }) : t("move_down", { name });
-    // Each line gets its best tier, whatever their order.
-    return (
-      later &&
-      !promotion.barcode &&
-      promotion.kind !== "tiers" &&
-      h(Action, { run, class: "quiet move-promotion", "aria-label": label }, icon(place > 0 ? "up" : "down"))
-    );
-  }
 
   /** A mistyped or emptied group would go unnoticed. @param {Promotion} promotion */
   function stateOf(promotion) {
@@ -80,11 +55,6 @@ export function Overview() {
     return isUnused ? h("span", { class: "mark warn" }, t("empty_group")) : statusMark(promotion);
   }
 
-  const hints = [
-    open.some((one) => rankOf(one) === 0) && t("order_hint"),
-    open.some((one) => one.kind === "tiers") && t("tiers_hint"),
-    open.some((one) => one.kind === "spend") && t("spend_hint"),
-  ];
   const options = STATUSES.map((one) => [one, t(`show_${one}`)]);
   return [
     h(
@@ -105,7 +75,6 @@ export function Overview() {
         : ended.length > 0
           ? h(Empty, { title: t("none_open"), text: t("ended", { count: ended.length }) })
           : h(Empty, { title: t("none"), text: t("none_text") }),
-      summary: showsOrder && hints.filter(Boolean).join(" "),
       pictureOf: (one) => h("span", { class: "kind-icon deal-icon" }, icon(ICON_OF_SORT[dealOf(one).sort] ?? "gift")),
       wraps: true,
       columns: [
@@ -124,7 +93,6 @@ export function Overview() {
           brief: briefTerms,
         },
         { title: t("status"), place: "figure", cell: (one) => warningOf(one) ?? stateOf(one) },
-        showsOrder && { title: t("order"), place: "action", cell: moveButton },
       ],
     }),
     all.length > 0 && may("report_promotions") && h(Report, null),
@@ -144,6 +112,3 @@ function briefTerms(promotion) {
   const limits = limitsOf(promotion);
   return (dates || limits) && h("span", { class: "promotion-when" }, dates, limits);
 }
-
-/** @param {Promotion} promotion */
-const rankOf = ({ kind, barcode }) => (barcode ? -1 : ["tiers", "spend"].indexOf(kind) + 1);
