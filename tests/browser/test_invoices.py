@@ -9,7 +9,7 @@ from store_manager.services.orders import invoice_search
 from store_manager.services.requests import paging
 from store_manager.services.samples import pictures
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan
+from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan, total_is
 from tests.support.browser.touch import Finger
 from tests.support.servers.mail_servers import mail_server, with_settings
 from tests.support.servers.printers import printer_of
@@ -171,6 +171,26 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         page.see("Total hors taxes", "10,00", "Garage")
         page.screenshot("invoice-page")
         print_the_credit_note_of_a_return(page, site, order)
+
+
+def test_a_clerk_adds_a_unit_of_its_quote_to_an_order_at_the_quotes_price_and_discount(page, site):
+    chair = site.product(price="50.00")
+    items = [{"product_id": chair["product_id"], "quantity": 3}]
+    quote = site.post("/quotes", {"items": items, "discounts": [{"percent": 10, "reason": "Deal"}]})
+    order = site.post("/orders", {"items": [items[0] | {"quantity": 1}], "quote_id": quote["quote_id"]})
+    site.call("PATCH", f"/products/{chair['product_id']}", {"price": "60.00"})
+    page.sign_in("clerk")
+    open_counter(page)
+    scan(page, order["number"])
+    page.click("Change")
+    total_is(page, "$45.00")
+    scan(page, chair["barcode"])
+    total_is(page, "$90.00")
+    page.see(quote["number"])
+    page.check("order-of-quote")
+    page.click("Save the order")
+    page.see(f"{order['number']} is changed")
+    assert site.get(f"/orders/{order['order_id']}")["total"] == "90.00"
 
 
 def test_a_quote_waits_for_the_connection_and_can_then_be_saved(page, site):

@@ -307,8 +307,8 @@ def _plan(
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=order.head.status)
     terms = replace(terms, discounts=_choose_discounts(agreed, discounts, items, lines))
-    if discounts is not None and agreed.promise:
-        agreed = replace(agreed, promise=agreed.promise.without_discounts())
+    if discounts is not None:
+        agreed = agreed.without_quoted_discounts()
     planned = repricing.price(agreed, lines, terms, asked, groups)
     if discounts is not None:
         baskets.check_discounts(planned, len(discounts))

@@ -142,23 +142,27 @@ class Promise:
             if (amount := self._find_discount(share, lines[share.line]))
         ]
 
-    def recognize(self, lines: Sequence[OrderRow], discounts: Sequence[Discount]) -> tuple[Promise, list[Discount]]:
-        """Return the promise to a priced order, and those of the order's discounts that are not the quote's.
+    def recognize(
+        self, lines: Sequence[OrderRow], discounts: Sequence[Discount]
+    ) -> tuple[Promise, list[Discount], list[Discount]]:
+        """Return the promise to a priced order, those of its discounts that are not the quote's, and those that are.
 
         An order stores a quote's discounts like any others, so their reason, line and amount tell them apart. Until
         version 1.5.0, a line that got fewer units kept the amount for all of them.
         """
         promise = self.allot(lines)
-        others, replaced = list(discounts), set()
+        others = list(discounts)
+        quoted, replaced = [], set()
         for share in promise.shares:
             amount = self._find_discount(share, lines[share.line])
             amounts = (amount, self.quote.lines[share.quote_line].discount)
             of_line = (one for one in others if (one.line, one.reason) == (share.line, self.quote.discount_reason))
             if own := next((one for one in of_line if one.amount in amounts), None):
                 others.remove(own)
+                quoted.append(own)
             elif amount:
                 replaced.add(share.quote_line)
-        return replace(promise, replaced_discounts=frozenset(replaced)), others
+        return replace(promise, replaced_discounts=frozenset(replaced)), others, quoted
 
     def list_exceeded(self, lines: Sequence[OrderRow]) -> list[Offer]:
         """Return the quote's offers that reduce further units of its products, and save more than the quote shows."""

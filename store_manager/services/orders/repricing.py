@@ -34,6 +34,12 @@ class Agreement:
     order: Order
     promise: Promise | None
     discounts: Sequence[Discount]
+    quoted_discounts: Sequence[Discount] = ()
+
+    def without_quoted_discounts(self) -> Agreement:
+        """Return the agreement for a request that replaces all discounts."""
+        promise = self.promise.without_discounts() if self.promise else None
+        return Agreement(self.order, promise, self.discounts)
 
     def find_group_prices(self, kept_lines: Sequence[OrderRow], asked: Asked | None) -> GroupPrices:
         """Return the offers for groups that these of its lines get, and further goods."""
@@ -66,17 +72,19 @@ def with_quantities(order: Order, quantities: Mapping[int, int]) -> Order:
 def price(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Asked | None, groups: GroupPrices) -> Order:
     """Return the order with these lines and terms, which lack the discounts of its quote.
 
-    The same units with the same codes keep their savings, whatever rule or till has given them.
+    The same units with the same codes keep their reductions, whatever rule or till has given them.
     """
     order, head = agreement.order, agreement.order.head
     promise = agreement.promise.allot(lines) if agreement.promise else None
+    keeps_savings = _has_same_codes(order, asked) and _count_units(lines) == _count_units(order.lines)
+    if keeps_savings and [row.quantity for row in lines] == [row.quantity for row in order.lines]:
+        terms = replace(terms, discounts=(*agreement.quoted_discounts, *terms.discounts))
+        return baskets.price(lines, terms, head.currency)
     if asked is None:
         if order.terms.promotions_version is not None:
             lines, terms = promotion_lines.remove(lines, terms)
         return baskets.price_with_offers(lines, terms, head.currency, None, promise)
-    if _has_same_codes(order, asked) and _count_units(lines) == _count_units(order.lines):
-        if [row.quantity for row in lines] == [row.quantity for row in order.lines]:
-            return baskets.price_with_offers(lines, terms, head.currency, None, promise)
+    if keeps_savings:
         asked = replace(asked, given=_share_savings(order, lines))
     sold = shop.name_categories(product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}))
     settings = promotion_lines.settings_of(order)
@@ -85,9 +93,11 @@ def price(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Aske
     return baskets.price_with_offers(lines, terms, head.currency, offering, promise)
 
 
-def _has_same_codes(order: Order, asked: Asked) -> bool:
+def _has_same_codes(order: Order, asked: Asked | None) -> bool:
     kept = promotion_lines.asked_by(order)
-    return kept is not None and set(kept.codes) == set(map(promotions.clean_code, asked.codes))
+    if kept is None or asked is None:
+        return kept is asked
+    return set(kept.codes) == set(map(promotions.clean_code, asked.codes))
 
 
 _Goods = tuple[UUID, Decimal, str | None]

@@ -86,6 +86,15 @@ def test_a_discount_follows_the_quoted_units_down_and_back(api, clerk, request, 
     assert Decimal(clerk(put, api, order, item(chair, 11))["total"]) == Decimal(totals[-1]) + 60
 
 
+def test_an_order_that_has_shrunk_with_its_whole_discount_keeps_it_until_its_items_change(api, clerk):
+    chair = product("50.00")
+    order = api.place(item(chair, 10), **save(api, item(chair, 10), discounts=[TENTH]))
+    as_in_version_1_5 = {"amount": "50.00", "line": 0, "reason": "Deal"}
+    assert put(api, order, item(chair, 5), discounts=[as_in_version_1_5])["total"] == "200.00"
+    assert [clerk(put, api, order, item(chair, units))["total"] for units in (5, 4)] == ["200.00", "180.00"]
+    assert put(api, order, item(chair, 4), discounts=[])["total"] == "200.00"
+
+
 def test_a_discount_that_a_manager_has_given_in_place_of_the_quotes_stays(api):
     chair, stool = product("50.00"), product("7.00")
     order = api.place(item(chair, 10), **save(api, item(chair, 10), discounts=[TENTH]))
@@ -136,6 +145,22 @@ def test_only_a_manager_extends_an_ended_offer_of_a_quote_and_only_to_its_produc
     assert "has ended" in clerk(put, api, order, item(red, 12), status=403)["detail"]
     assert put(api, order, item(red, 12))["total"] == "96.00"
     assert clerk(put, api, order, item(red, 12), item(white, 1))["total"] == "106.00"
+
+
+def test_an_offline_sale_is_flagged_only_if_it_goes_beyond_the_terms_of_its_quote(api, clerk):
+    def sell(used, saved, *items, **body):
+        given = [{"promotion_id": case, "line": line, "amount": saved} for line in range(len(items))]
+        sale = clerk(api.sell, *items, savings=given, sold_at=f"{clocks.now().isoformat()}Z", **used, **body)
+        return sale["total"], [flag["kind"] for flag in sale["flags"]]
+
+    case, red = promote(api, CASE)["promotion_id"], product("10.00", category="Wine")
+    honest, generous = (save(api, item(red, 12), discounts=[TENTH]) for _ in range(2))
+    doubled = save(api, item(red, 6))
+    remove_promotions()
+    tenth = [{"amount": "5.40", "line": 0, "reason": "Deal"}]
+    assert sell(honest, "6.00", item(red, 6), discounts=tenth) == ("48.60", [])
+    assert sell(generous, "12.00", item(red, 6), discounts=tenth) == ("42.60", ["DISCOUNT", "PROMOTION"])
+    assert sell(doubled, "12.00", item(red, 6), item(red, 6)) == ("96.00", ["QUOTE"])
 
 
 def test_a_quote_without_terms_costs_what_it_shows_and_a_part_gets_the_promotions_that_it_names(api, clerk):

@@ -560,7 +560,7 @@ class Clerk:
         passed_on = device.put(f"/orders/{order_id}/customer", json={"user_id": friend, "replaces": trader})
         self.as_owner("PATCH", f"/users/{trader}", {"customer_group": None})
         enlarged = device.put(f"/orders/{order_id}/items", json={"items": self.items(goods, 9)})
-        assert (passed_on.status_code, enlarged.status_code) == (403, 403), "a trade price has left its group"
+        assert (passed_on.status_code, enlarged.json["discount"]) == (403, "10.37"), "a trade price has left its group"
 
     @scheme()
     def get_a_deposit_back(self):

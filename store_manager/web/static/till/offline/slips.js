@@ -73,7 +73,7 @@ export function slipOf(basket, priced, paid, places) {
     points: pointsEarned(basket, priced, paid, places),
     discounts: [
       ...basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),
-      ...(ofQuote ? [{ reason: basket.quote?.discount_reason ?? "", amount: amount(ofQuote) }] : []),
+      ...(ofQuote ? [{ reason: (basket.order ?? basket).quote?.discount_reason ?? "", amount: amount(ofQuote) }] : []),
     ],
     taxes: Object.entries(priced.taxes).map(([code, tax]) => ({
       code,
