@@ -201,7 +201,7 @@ def issue(order: Order, booking: bookings.Booking, details: ChosenDetails, timez
 def list_as_missing(refunds: Iterable[Refund]) -> None:
     """List the credit notes of these refunds as missing, once the upgrade is finished. Idempotent."""
     for refund in refunds:
-        if upgrades.is_finished() or upgrades.read():
+        if upgrades.is_finished_now():
             invoice_rows.add_missing(refund.order_id, refund.entry, clocks.now())
 
 

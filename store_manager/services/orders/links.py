@@ -43,8 +43,7 @@ class Origin(NamedTuple):
 
 def make(purpose: Purpose, order_id: UUID) -> Link | None:
     """Return the link for a new entry, or None until the upgrade is finished."""
-    is_open = upgrades.is_finished() or upgrades.read()  # the conversion has not waited for this process to notice
-    return Link(purpose, order_id) if is_open else None
+    return Link(purpose, order_id) if upgrades.is_finished_now() else None
 
 
 def store(order_id: UUID, by_entry: Mapping[int, Link]) -> None:

@@ -45,9 +45,14 @@ def is_finished() -> bool:
     return _state.value.is_finished if _state.value else read()
 
 
+def is_finished_now() -> bool:
+    """Tell the same, but read a closed gate again: the operator may have finished the upgrade a moment ago."""
+    return is_finished() or read()
+
+
 def require_finished(what: str) -> None:
     """Raise `UpgradeUnfinished` while the gate is closed. `what` begins the message, as in "An opening balance"."""
-    if not (is_finished() or read()):  # the operator may have finished the upgrade a moment ago
+    if not is_finished_now():
         raise UpgradeUnfinished(
             f"{what} is not possible until the upgrade is finished: stop all servers of older versions, then "
             "run `store-manager audit --finish-upgrade`"
