@@ -35,7 +35,7 @@ FIRST_ROWS = 32
 LINE_COLUMNS = tuple(name for name, column in OrderRow._columns.items() if not column.static)  # noqa: SLF001 - no public way
 """The columns of a single line; the others are static and belong to the whole order."""
 
-FIRST_LINE_COLUMNS = ("points_follow_kept", "entry_links", "old_order_id", "old_version")
+FIRST_LINE_COLUMNS = ("points_follow_kept", "entry_links", "old_order_id", "old_version", "lost_savings")
 """Those of them that belong to the whole order, although they are not static."""
 
 line_values = attrgetter(*LINE_COLUMNS)
@@ -95,6 +95,10 @@ _SET_PROMISES = prepare(OrderRow.objects.filter(order_id=param()).update(promise
 """Likewise."""
 _FIRST_LINE = OrderRow.objects.filter(order_id=param(), line=param())
 _SET_LINKS = prepare(_FIRST_LINE.update(entry_links=param()))
+"""Likewise."""
+_SET_LOST_SAVINGS = prepare(_FIRST_LINE.update(lost_savings=param()))
+"""Likewise."""
+_SET_REST = prepare(OrderRow.objects.filter(order_id=param(), line=param()).update(lots=param(), rest_cost=param()))
 """Likewise."""
 _RELINK = prepare(_FIRST_LINE.iff(version=param()).update(entry_links=param()))
 _SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
@@ -273,18 +277,32 @@ def add_handover(
     *,
     fulfils: bool = False,
     notes: Mapping[int, str | None] | None = None,
+    repriced: Order | None = None,
 ) -> Order | None:
     """Record a `Handover` as the next version of an order, if the order still has the version that was read.
 
     Returns the new order, else None. It is not settled: the stock has yet to be updated. With `fulfils` the
-    handover leaves nothing to hand over. `notes` are those that it gives its lines.
+    handover leaves nothing to hand over. `notes` are those that it gives its lines. `repriced` is a copy of the order
+    with the `lots`, `rest_cost` and `lost_savings` that a cancellation gives it.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
     changed = {"updated_at": handover.at, "status": OrderStatus.FULFILLED if fulfils else order.head.status}
     added = _reach([OrderStatus.FULFILLED] if fulfils else [], handover.at, handover.by)
-    order, noted = _note_lines(order, notes)
-    return _advance(order, changed, added | {"transfers": {handover.number: handover.encode()}}, refunds, others=noted)
+    others = _reprice_lines(order, repriced) if repriced else []
+    order, noted = _note_lines(repriced or order, notes)
+    added |= {"transfers": {handover.number: handover.encode()}}
+    return _advance(order, changed, added, refunds, others=[*others, *noted])
+
+
+def _reprice_lines(order: Order, repriced: Order) -> list[BatchPart]:
+    parts = [
+        _SET_REST.part(row, lots=row.lots)
+        for row, before in zip(repriced.lines, order.lines, strict=True)
+        if (row.lots, row.rest_cost) != (before.lots, before.rest_cost)
+    ]
+    is_recorded = repriced.head.lost_savings == order.head.lost_savings
+    return parts if is_recorded else [*parts, _SET_LOST_SAVINGS.part(repriced.head)]
 
 
 def change_lines(
@@ -383,7 +401,8 @@ def overwrite(stored: Order, later: Order) -> bool:
 
 
 def _replace_line(line: OrderRow) -> BatchPart:
-    return _INSERT_LINE.part(line, pricing=line.pricing, line_note=line.line_note)  # named, so that nulls are written
+    # These columns are named, so that nulls are written.
+    return _INSERT_LINE.part(line, pricing=line.pricing, line_note=line.line_note, lots=line.lots)
 
 
 def _note_lines(order: Order, notes: Mapping[int, str | None] | None) -> tuple[Order, list[BatchPart]]:

@@ -144,6 +144,27 @@ class EntryLink(UserType):
     is_late = columns.Boolean()
 
 
+class Lot(UserType):
+    """The units of a line that one promotion has taken, or without a promotion its loose units."""
+
+    promotion_id = columns.UUID()
+    units = columns.BigInt()
+    saving = columns.Decimal()
+    groups = columns.BigInt()
+    """How many kits or groups the promotion has made in the whole order. Null if it takes single units."""
+
+
+class LostSaving(UserType):
+    """What the rest of an order has lost of its savings by the cancellation that is the `Handover` of this number."""
+
+    handover = columns.SmallInt()
+    amount = columns.Decimal()
+    """What was kept from the refund, unless it `is_waived` because the shop could not deliver."""
+    is_waived = columns.Boolean()
+    uncollected = columns.Decimal()
+    """What the refund was too small to cover. The customer's next cancellation keeps it."""
+
+
 class OrderRow(VersionedModel):
     """A line of an order; the static columns hold the order itself. Serves: read by id.
 
@@ -163,7 +184,7 @@ class OrderRow(VersionedModel):
 
     __table_name__ = "orders"
     __written_by__ = "store_manager.services.orders.lifecycle"
-    __keeps_null__ = frozenset({"customer_changes", "promises", "entry_links"})
+    __keeps_null__ = frozenset({"customer_changes", "promises", "entry_links", "lots", "lost_savings"})
 
     order_id = shown(columns.UUID(partition_key=True), "The order's id")
     line = hidden(columns.SmallInt(primary_key=True))
@@ -301,6 +322,12 @@ class OrderRow(VersionedModel):
     It has the line's share of the discounts and of each tax. It also keeps the product's unit, pack size and cost as
     they were at the time of the order, or names the gift card that the line loads.
     """
+    lots = hidden(FrozenList(columns.UserDefinedType(Lot), default=None))
+    """Which of its units cost what (`services.orders.lots`). Null if all cost the same, or the order predates lots."""
+    rest_cost = hidden(columns.Decimal())
+    """What its `lots` cost with taxes, once a cancellation has priced the rest again. They then hold only that rest."""
+    lost_savings = hidden(FrozenList(columns.UserDefinedType(LostSaving), default=None))
+    """The cancellations that have ended an offer for the rest, oldest first. Only the first line has it."""
     stock_version = hidden(columns.BigInt())
     """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
     points_follow_kept = hidden(columns.Boolean())

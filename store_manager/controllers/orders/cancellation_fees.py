@@ -30,7 +30,7 @@ def read_fee(body: dict[str, Any]) -> Fee | None:
     """Return the fee of a request, if it has one. Raises `RequestInvalid`."""
     if not body.get("fee"):
         return None
-    for name in ("items", "swap_to"):
+    for name in ("items", "swap_to", "undeliverable"):
         if name in body:
             raise field_error("fee", f"can't be combined with `{name}`: it cancels the whole order")
     language = shop.current().language

@@ -237,6 +237,14 @@ PAYOUT = {
     "gift_card": _code_field("The code of a gift card that gets the refund"),
     "till": TILL,
 }
+CAUSE = {
+    "undeliverable": FlagField(
+        description="True if the shop can't deliver these units: the rest then keeps its savings. Otherwise the rest "
+        "costs what it would have cost alone, and the refund may be smaller. By default, whether the order waits for "
+        "all these units",
+        example=False,
+    )
+}
 
 
 def items_field(

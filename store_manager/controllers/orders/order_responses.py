@@ -42,7 +42,6 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from decimal import Decimal
 
-    from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order, OrderLine
     from store_manager.services.orders.shown_orders import ShownOrder
 
@@ -66,10 +65,6 @@ def _list_lines(order: Order) -> list[OrderLine]:
     if locations.is_allowed(order.location):
         return order.lines_as_sold
     return [line._replace(pricing=replace(line.pricing, cost=None)) for line in order.lines_as_sold]
-
-
-def _list_returns(order: Order) -> list[Handover]:
-    return order.show_as_sold(order.returns)
 
 
 def _rename_entries(field: restx.List, entry: Representation) -> restx.List:
@@ -205,7 +200,7 @@ ORDER_LINE = Representation(
         **MEASURE,
         **LINE_PRICES,
         "given_up": WholeField(
-            description="Units that were cancelled by themselves and refunded. An open order has yet to hand over "
+            description="Units that were cancelled by themselves. An open order has yet to hand over "
             "`quantity` minus `handed_over` minus `given_up`, and any other order nothing",
             required=True,
             example=0,
@@ -250,6 +245,16 @@ REFUNDED_ITEM = Representation(
         "refund": MoneyField(description="Its part of the refund", required=True, example="29.99"),
     },
 )
+LOST_SAVING = Representation(
+    "LostSaving",
+    {
+        "amount": MoneyField(description="What is kept from the refund, unless it is waived", required=True),
+        "is_waived": FlagField(description="True if the shop can't deliver, so that nothing is kept", required=True),
+    },
+)
+LOST_SAVING_FIELD = NestedOrNull(
+    LOST_SAVING.model, description="The savings that the rest of the order loses by a cancellation, if any"
+)
 ORDER_RETURN = Representation(
     "OrderReturn",
     {
@@ -257,7 +262,8 @@ ORDER_RETURN = Representation(
         "by": StaffField(description="Who booked it; null if unknown"),
         "refund": MoneyField(description="What was paid back for them", required=True, example="29.99"),
         "note": TextField(description="Any text", required=True, nullable=True, example="Too small"),
-        "items": _list_of(REFUNDED_ITEM, "What came back. A refund without units has the quantity 0"),
+        "items": _list_of(REFUNDED_ITEM, "What came back. Money without units has the quantity 0"),
+        "lost_saving": LOST_SAVING_FIELD,
         "location": LocationField("Where it was booked", required=True),
         "kind": TextField(
             description="GIVEN_UP if the units never left the shop",
@@ -378,7 +384,7 @@ ORDER = single_order(
             example="0.00",
         ),
         "lines": _list_of(ORDER_LINE, "The ordered products", _list_lines),
-        "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first", _list_returns),
+        "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first", shown_orders.list_returns),
         "history": _list_of(STATUS_CHANGE, "Each status so far, oldest first"),
         **PRICES,
         "paid_back": MoneyField(

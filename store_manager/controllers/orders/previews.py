@@ -10,7 +10,7 @@ from flask_restx import fields as restx
 from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.cancellation_fees import FEE, read_fee
 from store_manager.controllers.orders.order_changes import RETURN, require_something_returned
-from store_manager.controllers.orders.order_responses import OPTIONAL, QUOTE
+from store_manager.controllers.orders.order_responses import LOST_SAVING_FIELD, OPTIONAL, QUOTE
 from store_manager.controllers.orders.orders import REPETITION, ns, read_repetition
 from store_manager.errors import OrderNotFound, OrderStateConflict, ReferenceInvalid, field_error
 from store_manager.http.fields import MoneyField, NestedOrNull, TextField
@@ -47,6 +47,7 @@ PREVIEW = Representation(
             required=True,
             example="0.00",
         ),
+        "lost_saving": LOST_SAVING_FIELD,
         "total": MoneyField(description="What the new items or the fee come to; null without any", **OPTIONAL),
         "due": MoneyField(description="What is left to pay of `total`", required=True, example="0.00"),
         "priced": NestedOrNull(QUOTE.model, description="The new lines and their prices, for a change or a fee"),
@@ -74,6 +75,7 @@ CANCELLATION_PREVIEW = Input(
         "items": inputs.items_field(
             inputs.SOLD_ITEM, "The units to cancel; by default, all that is left", required=False
         ),
+        **inputs.CAUSE,
         "fee": FEE,
         "swap_total": MoneyField(
             description="For a swap: what the new goods cost", limits={"minimum": 0}, example="29.99"
@@ -131,15 +133,15 @@ class CancellationPreview(StoreResource):
         The body is optional.
         """
         ways = inputs.read_refund_methods(body)
+        cancelled, undeliverable = inputs.read_ordered_items(body), body.get("undeliverable")
         if "swap_total" in body:
             if "fee" in body:
                 raise field_error("fee", "can't be combined with `swap_total`: add the fee to the new goods")
-            return answer(
-                PREVIEW, previews.of_swap(order_id, inputs.read_ordered_items(body), body["swap_total"], ways)
-            )
+            swap = previews.of_swap(order_id, cancelled, body["swap_total"], ways, undeliverable=undeliverable)
+            return answer(PREVIEW, swap)
         if fee := read_fee(body):
             return answer(PREVIEW, previews.of_fee(order_id, fee, ways))
-        return answer(PREVIEW, previews.of_cancellation(order_id, inputs.read_ordered_items(body), ways))
+        return answer(PREVIEW, previews.of_cancellation(order_id, cancelled, ways, undeliverable=undeliverable))
 
 
 @ns.route("/<order_id>/changes/preview")

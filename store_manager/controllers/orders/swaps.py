@@ -50,6 +50,7 @@ SWAP_NEW = Input(
     {
         "cancelled": inputs.items_field(inputs.SOLD_ITEM, "The units that the customer no longer wants"),
         "items": inputs.items_field(description="What the customer orders instead"),
+        **inputs.CAUSE,
         **inputs.PRICING,
         **inputs.PAYOUT,
         **ALLOW_SHORT,
@@ -77,9 +78,11 @@ class Swaps(StoreResource):
 
         The new order gets today's prices, and this one's customer, location, address, note, pick-up time and reference.
         The refund of the units pays for it. If it costs more, the rest stays `due`. If it costs less, the rest goes
-        back. A role needs `place_order`, and `swap_items` or `give_up_items`.
+        back. A role needs `place_order`, and `swap_items` or `give_up_items`. Only the latter may send `undeliverable`.
         """
         require_operation("place_order", "place the new order")
+        if body.get("undeliverable"):
+            require_operation("give_up_items", "say that the shop can't deliver")
         inputs.require_own_order(order_id)
         if body.get("till"):
             require_own_till(body["till"])
@@ -88,6 +91,7 @@ class Swaps(StoreResource):
             inputs.read_basket(body),
             inputs.read_refund_methods(body),
             body.get("till"),
+            body.get("undeliverable"),
         )
         done = swap_requests.swap(order_id, wish, version, key)
         return answer(SWAP, done, status=201, location=f"/orders/{done.new_order.head.order_id}")

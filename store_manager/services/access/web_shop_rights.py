@@ -53,7 +53,7 @@ FIELDS: dict[str, tuple[str, ...]] = {
     "remove_address": (),
     "pay_order": ("method", "reference", "amount"),
     "cancel_order": (),
-    "give_up_items": _SOLD_ITEMS,
+    "give_up_items": (*_SOLD_ITEMS, "undeliverable"),
     "return_items": (*_SOLD_ITEMS, "items.restock", "refund", "note"),
 }
 

@@ -4,7 +4,7 @@ A conditional write notes a handover in the order, and so decides it. Then the s
 can finish that after a crash, because the order is not settled until it is done.
 
 Invariant: a line never has more units fulfilled than ordered, more returned than fulfilled, or more money refunded than
-the units cost. Units that are ordered and not fulfilled stay reserved.
+it cost. Units that are ordered and not fulfilled stay reserved.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import pricing
 from store_manager.services.orders import (
+    cancellations,
     lifecycle,
     line_notes,
     payment_entries,
@@ -42,10 +43,11 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
     from store_manager.services.orders.baskets import Item
+    from store_manager.services.orders.cancellations import Cancellation
     from store_manager.services.orders.payment_entries import Stamp, Tender
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-type SwapPreparer = "Callable[[Order, Sequence[refunds.Units], Stamp], list[Tender]]"
+type SwapPreparer = "Callable[[Order, Cancellation, Stamp], list[Tender]]"
 """Prepares the order that replaces some units, and returns the ways by which their refund pays for it. Idempotent."""
 
 MAX_HANDOVERS = 100
@@ -142,6 +144,7 @@ def give_up(
     *,
     refund_methods: Sequence[Tender] = (),
     prepare_swap: SwapPreparer | None = None,
+    undeliverable: bool | None = None,
     till: str | None = None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
@@ -149,29 +152,35 @@ def give_up(
     """Release and refund units that were not handed over; without `items`, all of them. Raises as `return_items`.
 
     If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over.
-    `refund_methods` get what the ways of `prepare_swap` leave.
+    `refund_methods` get what the ways of `prepare_swap` leave. `undeliverable` is that of `cancellations.plan`.
     """
 
     def step(order: Order) -> Order | None:
         chosen = choose_cancelled(order, items)
+        planned = cancellations.plan(order, chosen, undeliverable=undeliverable)
         stamp = make_stamp(till, key)
-        ways = [*(prepare_swap(order, chosen, stamp) if prepare_swap else ()), *refund_methods]
+        ways = [*(prepare_swap(order, planned, stamp) if prepare_swap else ()), *refund_methods]
         if cancels_whole(order, chosen):
             return lifecycle.end(order, OrderStatus.CANCELLED, stamp, ways)
-        moved = refunds.for_units(order, chosen)
         is_last = _leaves_nothing(order, chosen)
-        return add_handover(order, HandoverKind.GIVEN_UP, moved, stamp, refund_methods=ways, fulfils=is_last)
+        return add_handover(
+            order,
+            HandoverKind.GIVEN_UP,
+            planned.items,
+            stamp,
+            refund_methods=ways,
+            fulfils=is_last,
+            repriced=planned.repriced,
+        )
 
     return lifecycle.advance(order_id, version, key, step)
 
 
-def plan_giving_up(
-    order: Order, chosen: Sequence[refunds.Units], stamp: Stamp, refund_methods: Sequence[Tender]
-) -> list[Entry]:
-    """Return the refunds that `give_up` would store for these units."""
-    if cancels_whole(order, chosen):
+def plan_giving_up(order: Order, planned: Cancellation, stamp: Stamp, refund_methods: Sequence[Tender]) -> list[Entry]:
+    """Return the refunds that `give_up` would store for this cancellation."""
+    if cancels_whole(order, planned.chosen):
         return payment_entries.plan_cancellation(order, refund_methods, stamp)
-    return plan_handover(order, HandoverKind.GIVEN_UP, refunds.for_units(order, chosen), stamp, refund_methods)[1]
+    return plan_handover(order, HandoverKind.GIVEN_UP, planned.items, stamp, refund_methods)[1]
 
 
 def choose_cancelled(order: Order, items: Sequence[ReturnedItem]) -> list[refunds.Units]:
@@ -222,14 +231,18 @@ def add_handover(
     fulfils: bool = False,
     money: Decimal | None = None,
     notes: Mapping[int, str | None] | None = None,
+    repriced: Order | None = None,
 ) -> Order | None:
     """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed.
 
     `refund_methods` and `money` are those of `payment_entries.plan_refunds`. `notes` are the new ones of its lines.
+    `repriced` is that of a `Cancellation`.
     """
     handover, paid_back = plan_handover(order, kind, items, stamp, refund_methods, money)
     with lifecycle.changing(order, stamp.at, change_log.additions_of_order(order.head.order_id, stamp.at, stamp.by)):
-        changed = order_rows.add_handover(order, replace(handover, note=note), paid_back, fulfils=fulfils, notes=notes)
+        changed = order_rows.add_handover(
+            order, replace(handover, note=note), paid_back, fulfils=fulfils, notes=notes, repriced=repriced
+        )
         return changed and settling.ensure_settled(changed)
 
 

@@ -15,6 +15,7 @@ from store_manager.money import ZERO
 from store_manager.services.money import loyalty, methods
 from store_manager.services.orders import (
     cancellation_fees,
+    cancellations,
     excess_deposits,
     exchanges,
     fulfilments,
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.order_money import Entry
-    from store_manager.models.orders import Order
+    from store_manager.models.orders import LostSaving, Order
     from store_manager.services.orders.payment_entries import Stamp, Tender
     from store_manager.services.orders.refunds import ReturnedItem
 
@@ -54,6 +55,7 @@ class Preview:
     due: Decimal = ZERO
     priced: Order | None = None
     """The order with its new lines, for a change or a fee."""
+    lost_saving: LostSaving | None = None
 
 
 def of_return(
@@ -79,27 +81,34 @@ def of_exchange(
     return summarise(order, refunds.money_for(order, moved), paid_back, total, total - paid_by_return)
 
 
-def of_cancellation(order_id: UUID, cancelled: Sequence[ReturnedItem], refund_methods: Sequence[Tender]) -> Preview:
+def of_cancellation(
+    order_id: UUID, cancelled: Sequence[ReturnedItem], refund_methods: Sequence[Tender], *, undeliverable: bool | None
+) -> Preview:
     """Preview `fulfilments.give_up`, and raise as it does."""
     order = _read(order_id, lifecycle.require_changeable)
-    chosen = fulfilments.choose_cancelled(order, cancelled)
-    entries = fulfilments.plan_giving_up(order, chosen, _stamp(), refund_methods)
-    return summarise(order, _sum_refunds(order, entries), entries)
+    planned = cancellations.plan(order, fulfilments.choose_cancelled(order, cancelled), undeliverable=undeliverable)
+    entries = fulfilments.plan_giving_up(order, planned, _stamp(), refund_methods)
+    return replace(summarise(order, _sum_refunds(order, entries), entries), lost_saving=planned.lost)
 
 
 def of_swap(
-    order_id: UUID, cancelled: Sequence[ReturnedItem], total: Decimal, refund_methods: Sequence[Tender]
+    order_id: UUID,
+    cancelled: Sequence[ReturnedItem],
+    total: Decimal,
+    refund_methods: Sequence[Tender],
+    *,
+    undeliverable: bool | None,
 ) -> Preview:
     """Preview `swap_requests.swap` for new goods of this total."""
     order = _read(order_id, swaps.require_paid)
     stamp = _stamp()
-    chosen = fulfilments.choose_cancelled(order, cancelled)
+    planned = cancellations.plan(order, fulfilments.choose_cancelled(order, cancelled), undeliverable=undeliverable)
     to_new_order = Link(Purpose.SWAP, uuid4())
-    units = refunds.for_units(order, chosen)
-    credit, for_goods = exchanges.plan_credit(order, units, total, stamp, to_new_order, order.head.user_id)
-    entries = fulfilments.plan_giving_up(order, chosen, stamp, [*for_goods, *refund_methods])
+    credit, for_goods = exchanges.plan_credit(order, planned.items, total, stamp, to_new_order, order.head.user_id)
+    entries = fulfilments.plan_giving_up(order, planned, stamp, [*for_goods, *refund_methods])
     paid_back = [entry for entry in entries if entry.link is None]
-    return summarise(order, _sum_refunds(order, entries), paid_back, total, total - credit)
+    preview = summarise(order, _sum_refunds(order, entries), paid_back, total, total - credit)
+    return replace(preview, lost_saving=planned.lost)
 
 
 def _sum_refunds(order: Order, entries: Sequence[Entry]) -> Decimal:

@@ -16,7 +16,7 @@ from store_manager.errors import NotFound, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import AppliedPromotion, Flag, FlagKind, read_pricing
 from store_manager.money import ZERO, round_amount
-from store_manager.services.orders import barred_offers
+from store_manager.services.orders import barred_offers, lots
 from store_manager.services.orders.quote_terms import GivenSaving
 from store_manager.services.shop import kits, promotions, savings, shop
 from store_manager.services.shop.contenders import Budget
@@ -69,15 +69,14 @@ def apply(
     offering: Offering, lines: Sequence[OrderRow], terms: Terms, currency: str, price: _Price
 ) -> tuple[list[OrderRow], Terms]:
     """Return the lines and terms of an order with these offers in place of any others. `price` is `baskets.price`."""
-    by_line, _ = _compute(offering, lines, terms, currency, price)
+    by_line, saved = _compute(offering, lines, terms, currency, price)
     given = offering.given
     if given is not None:
         by_line = _add_up(given, lines, currency)
     named = [*(offering.promise.list_savings() if offering.promise else ()), *(given or ())]
     applied = _list_applied(offering, named, by_line, lines)
-    return _with_savings(lines, by_line), replace(
-        terms, promotions=applied, promotions_version=offering.settings.version
-    )
+    marked = lots.mark(_with_savings(lines, by_line), saved)
+    return marked, replace(terms, promotions=applied, promotions_version=offering.settings.version)
 
 
 def _list_applied(
@@ -100,7 +99,7 @@ def _list_applied(
 
 def remove(lines: Sequence[OrderRow], terms: Terms) -> tuple[list[OrderRow], Terms]:
     """Return the lines and terms of an order without any promotion."""
-    return _with_savings(lines, {}), replace(terms, promotions=(), promotions_version=None)
+    return lots.mark(_with_savings(lines, {}), ()), replace(terms, promotions=(), promotions_version=None)
 
 
 def _name(promotion: Promotion) -> AppliedPromotion:

@@ -1,25 +1,25 @@
 """Which units of an order come back, and what is paid back for them. These functions read and write nothing.
 
 Nothing is priced again. Invariant: the refunds of a line never exceed what it cost, nor those of a tax that tax. Unless
-a caller chose a smaller refund, they reach both exactly when the last unit is back.
+a caller chose a smaller refund, they reach both exactly when the order's last unit is back.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
 from dataclasses import dataclass, replace
+from decimal import Decimal
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, RequestInvalid, field_error
 from store_manager.models.handovers import HandoverItem, HandoverKind
-from store_manager.money import ZERO, split_refund
+from store_manager.money import ZERO, share, split_refund
 from store_manager.services.money import pricing
-from store_manager.services.orders import money_taken
+from store_manager.services.orders import lots, money_taken
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-    from decimal import Decimal
+    from collections.abc import Iterator, Mapping, Sequence
     from uuid import UUID
 
     from store_manager.models.orders import Order, OrderLine
@@ -281,6 +281,8 @@ def money_for(order: Order, items: Sequence[HandoverItem]) -> Decimal:
 
 def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
     """Return these units with the full refund for them."""
+    if lots.are_in(order):
+        return for_units_leaving(order, chosen, order)
     refundable = _find_refundable(order)
     items: list[HandoverItem] = []
     back = {line.row.line: line.returned + line.given_up for _, line, _ in chosen}
@@ -310,6 +312,78 @@ def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
     return items
 
 
+def for_units_leaving(order: Order, chosen: Sequence[Units], rest: Order) -> list[HandoverItem]:
+    """Return these units with the refund after which the others cost what the lots of `rest` say, or with none.
+
+    Each line gets what its units cost. An earlier refund may have kept a part of a line that is due now, although none
+    of its units comes back. Such a line gets an item without units.
+    """
+    items = [
+        HandoverItem(line.row.line, line.row.product_id, quantity, item.restock and line.pricing.tracked)
+        for item, line, quantity in chosen
+    ]
+    refundable = _find_refundable(order)
+    before, after = _find_kept_values(order, []), _find_kept_values(rest, items)
+    held = min(sum(before.values(), ZERO), sum((left.amount for left in refundable.values()), ZERO))
+    total = max(held - sum(after.values()), ZERO)
+    units_by_line: dict[int, list[HandoverItem]] = {}
+    for item in items:
+        units_by_line.setdefault(item.line, []).append(item)
+    own = {line: min(max(before[line] - after[line], ZERO), refundable[line].amount) for line in units_by_line}
+    spare = {line: max(left.amount - own.get(line, ZERO) - after[line], ZERO) for line, left in refundable.items()}
+    refunded = []
+    for line, amount in _share_among_lines(total, own, spare, order.head.currency).items():
+        of_line = units_by_line.get(line) or [HandoverItem(line, order.lines[line].product_id, 0)]
+        parts = share(amount, [Decimal(item.quantity or 1) for item in of_line], order.head.currency)
+        for item, part in zip(of_line, parts, strict=True):
+            taxes = pricing.scale_refund(refundable[line], part, order.head.currency).taxes if part else {}
+            refunded.append(replace(item, refund=part, taxes=taxes))
+            refundable[line] = _subtract(refundable[line], refunded[-1])
+    return refunded
+
+
+def _share_among_lines(
+    total: Decimal, own: dict[int, Decimal], spare: dict[int, Decimal], currency: str
+) -> dict[int, Decimal]:
+    """Give the lines their `own` amounts, or a share of them. Any rest comes from `spare`, these lines' first."""
+    rest = total - sum(own.values())
+    if rest < 0:
+        return dict(zip(own, share(total, list(own.values()), currency), strict=True))
+    amounts = dict(own)
+    for line in sorted(spare, key=lambda line: line not in own):
+        if part := min(rest, spare[line]):
+            amounts[line] = amounts.get(line, ZERO) + part
+            rest -= part
+    return amounts
+
+
+def count_kept(order: Order, leaving: Sequence[Units] = ()) -> dict[int, int]:
+    """Return the units of each line of goods that were neither returned nor cancelled, and are not `leaving`."""
+    kept = {line.row.line: line.row.quantity - line.returned - line.given_up for line in _list_lines_with_goods(order)}
+    for _, line, quantity in leaving:
+        kept[line.row.line] -= quantity
+    return kept
+
+
+def find_costs(order: Order, kept: Mapping[int, int]) -> dict[int, Decimal]:
+    """Return what these units of each line cost, with taxes."""
+    return lots.find_costs(order, _list_lines_with_goods(order), kept)
+
+
+def _find_kept_values(order: Order, planned: list[HandoverItem]) -> dict[int, Decimal]:
+    """Return what each line's units cost after the `planned` items, less their share of refunds without units."""
+    kept = count_kept(order)
+    for item in planned:
+        kept[item.line] -= item.quantity
+    values = find_costs(order, kept)
+    with_early = {item.line for handover in order.returns for item in handover.items if not item.quantity}
+    for line in _list_lines_with_goods(order):
+        number = line.row.line
+        if number in with_early and kept[number]:
+            values[number] = max(values[number] - _find_refunded_early(order, line, planned, kept[number]).amount, ZERO)
+    return values
+
+
 def _find_refunded_early(order: Order, line: OrderLine, planned: list[HandoverItem], quantity: int) -> pricing.Refund:
     """Return what refunds without units have already paid for the next units of a line, after the `planned` items.
 
@@ -323,7 +397,10 @@ def _find_refunded_early(order: Order, line: OrderLine, planned: list[HandoverIt
         currency = order.head.currency
         return pricing.refund_units(*early, kept_units, before=0, now=units, currency=currency, prices_include_tax=True)
 
-    stored = [item for handover in order.returns for item in handover.items]
+    # Beside units, an item without any pays what an earlier refund has kept. It lowers no later one.
+    stored: list[HandoverItem] = []
+    for handover in order.returns:
+        stored += [item for item in handover.items if item.quantity] or handover.items
     for item in (*stored, *planned):
         if item.line != line.row.line:
             continue

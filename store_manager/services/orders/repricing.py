@@ -62,11 +62,15 @@ def with_quantities(order: Order, quantities: Mapping[int, int]) -> Order:
     """Return what an order would be with these units, by the number of their line. Nothing is written.
 
     A quantity counts as `OrderRow.quantity` does. A line that is not named keeps its units.
+    Its savings are computed anew, even for the same units.
     """
     agreement, asked = read_agreement(order), promotion_lines.asked_by(order)
     lines = [row.replace(quantity=quantities.get(row.line, row.quantity)) for row in order.lines]
     terms = replace(order.terms, discounts=tuple(agreement.discounts))
-    return price(agreement, lines, terms, asked, agreement.find_group_prices(lines, asked))
+    groups = agreement.find_group_prices(lines, asked)
+    if asked is None:
+        return price(agreement, lines, terms, asked, groups)
+    return _price_anew(agreement, lines, terms, asked, groups)
 
 
 def price(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Asked | None, groups: GroupPrices) -> Order:
@@ -86,6 +90,12 @@ def price(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Aske
         return baskets.price_with_offers(lines, terms, head.currency, None, promise)
     if keeps_savings:
         asked = replace(asked, given=_share_savings(order, lines))
+    return _price_anew(agreement, lines, terms, asked, groups)
+
+
+def _price_anew(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Asked, groups: GroupPrices) -> Order:
+    order, head = agreement.order, agreement.order.head
+    promise = agreement.promise.allot(lines) if agreement.promise else None
     sold = shop.name_categories(product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}))
     settings = promotion_lines.settings_of(order)
     running = promotion_lines.find_running(asked, settings, head.created_at, order.location, promise)

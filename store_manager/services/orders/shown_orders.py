@@ -15,6 +15,7 @@ import structlog
 from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.errors import StoreError
+from store_manager.models.handovers import Handover
 from store_manager.models.order_money import Entry
 from store_manager.models.orders import Order
 from store_manager.money import ZERO
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.order_money import Terms
-    from store_manager.models.orders import OrderRow
+    from store_manager.models.orders import LostSaving, OrderRow
 
 
 MAX_READ_S = 2.0
@@ -78,6 +79,19 @@ class ShownEntry(Entry):
 def list_entries(order: Order) -> list[ShownEntry]:
     """Return the entries of an order as callers see them."""
     return [ShownEntry(**vars(entry), excess=excess.of_entry(order, entry)) for entry in order.entries]
+
+
+@dataclass(frozen=True)
+class ShownReturn(Handover):
+    """A return, or cancelled units with what the rest of their order has lost by that."""
+
+    lost_saving: LostSaving | None = None
+
+
+def list_returns(order: Order) -> list[ShownReturn]:
+    """Return the returns and the cancelled units of an order as callers see them."""
+    lost = {one.handover: one for one in order.head.lost_savings or ()}
+    return [ShownReturn(**vars(one), lost_saving=lost.get(one.number)) for one in order.show_as_sold(order.returns)]
 
 
 def show_all(orders: Sequence[Order], *, with_names: bool) -> list[ShownOrder]:

@@ -14,10 +14,12 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid4
 
 from store_manager.dao import order_addresses as address_rows
+from store_manager.errors import OrderStateConflict, ReferenceInvalid, RequestInvalid
 from store_manager.services.access import approvals
 from store_manager.services.documents import promises
 from store_manager.services.orders import (
     baskets,
+    cancellations,
     exchanges,
     fulfilments,
     lifecycle,
@@ -51,6 +53,7 @@ class Wish:
     basket: Basket
     refund_methods: Sequence[Tender] = ()
     till: str | None = None
+    undeliverable: bool | None = None
 
 
 class Swap(NamedTuple):
@@ -68,6 +71,7 @@ def swap(order_id: UUID, wish: Wish, version: int | None = None, key: Idempotenc
     upgrades.require_finished("A swap in one request")
     key = key or IdempotencyKey(uuid4(), "", timedelta(0))
     old_order = lifecycle.get(order_id, serial=True)
+    wish = _settle_cause(old_order, wish)
     # 1. Write the PENDING new order, once both orders are planned without a refusal.
     make_draft = partial(_draft, old_order, wish, version)
     steps = swap_decisions.Steps(partial(_reserve, wish), partial(_cancel, wish, key))
@@ -76,6 +80,15 @@ def swap(order_id: UUID, wish: Wish, version: int | None = None, key: Idempotenc
     # 4. Confirm the new order, and pay it with the refund.
     new_order = swap_endings.complete(new_order)
     return Swap(settling.ensure_settled(lifecycle.get(order_id, serial=True)), new_order)
+
+
+def _settle_cause(old_order: Order, wish: Wish) -> Wish:
+    """Decide whether the shop can't deliver, before the new order's reservations can make the old one wait."""
+    try:
+        chosen = fulfilments.choose_cancelled(old_order, wish.cancelled)
+    except OrderStateConflict, ReferenceInvalid, RequestInvalid:  # a repeated request, or one that its draft refuses
+        return wish
+    return replace(wish, undeliverable=cancellations.is_undeliverable(old_order, chosen, said=wish.undeliverable))
 
 
 def _draft(old_order: Order, wish: Wish, version: int | None, order_id: UUID, at: datetime) -> Draft:
@@ -91,8 +104,9 @@ def _draft(old_order: Order, wish: Wish, version: int | None, order_id: UUID, at
     draft = baskets.draft(_take_over_details(wish.basket, old_order), order_id, at)
     new_order = draft.order.replace(old_order_id=head.order_id, old_version=head.version)
     stamp = fulfilments.make_stamp(wish.till, None)
-    ways = [*swaps.plan_ways(new_order, old_order, chosen, stamp), *wish.refund_methods]
-    fulfilments.plan_giving_up(old_order, chosen, stamp, ways)
+    planned = cancellations.plan(old_order, chosen, undeliverable=wish.undeliverable)
+    ways = [*swaps.plan_ways(new_order, old_order, planned, stamp), *wish.refund_methods]
+    fulfilments.plan_giving_up(old_order, planned, stamp, ways)
     if freed := swaps.count_freed(chosen, new_order):
         new_order = new_order.replace(promises=[tuple(one) for one in promises.take_over(new_order, old_order, freed)])
     if old_order.has_address:  # if a restore has lost the address, the new order asks for it too
@@ -137,6 +151,7 @@ def _cancel(wish: Wish, key: IdempotencyKey, new_order: Order, old_order: Order)
         wish.cancelled,
         refund_methods=wish.refund_methods,
         prepare_swap=partial(swaps.plan_ways, new_order),
+        undeliverable=wish.undeliverable,
         till=wish.till,
         version=new_order.head.old_version,
         key=key,

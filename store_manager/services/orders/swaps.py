@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.orders import Order
+    from store_manager.services.orders.cancellations import Cancellation
     from store_manager.services.orders.payment_entries import Stamp, Tender
 
 
@@ -40,15 +41,15 @@ def towards(new_order_id: UUID, expected_due: Decimal | None = None) -> fulfilme
 
 
 def _prepare(
-    new_order_id: UUID, expected_due: Decimal | None, order: Order, chosen: Sequence[refunds.Units], stamp: Stamp
+    new_order_id: UUID, expected_due: Decimal | None, order: Order, planned: Cancellation, stamp: Stamp
 ) -> list[Tender]:
     require_paid(order)
     new_order = _get_payable(new_order_id, order)
     if expected_due not in (None, new_order.due):
         message = f"The new order has {new_order.due} due, not {expected_due}; nothing was cancelled."
         raise TotalChanged(message, total=str(new_order.head.order_total))
-    ways = plan_ways(new_order, order, chosen, stamp)
-    _pass_on_promises(order, chosen, new_order, stamp.at)
+    ways = plan_ways(new_order, order, planned, stamp)
+    _pass_on_promises(order, planned.chosen, new_order, stamp.at)
     return ways
 
 
@@ -59,12 +60,13 @@ def require_paid(order: Order) -> None:
         raise OrderStateConflict(message, order_status=order.head.status)
 
 
-def plan_ways(new_order: Order, old_order: Order, chosen: Sequence[refunds.Units], stamp: Stamp) -> list[Tender]:
-    """Return the ways by which the refund of the chosen units pays what the new order has due."""
+def plan_ways(new_order: Order, old_order: Order, planned: Cancellation, stamp: Stamp) -> list[Tender]:
+    """Return the ways by which the refund of a cancellation pays what the new order has due."""
     link = links.make(Purpose.SWAP, new_order.head.order_id)
-    units = refunds.for_units(old_order, chosen)
     reference = SWAP_TO + new_order.number
-    _, ways = exchanges.plan_credit(old_order, units, new_order.due, stamp, link, new_order.head.user_id, reference)
+    _, ways = exchanges.plan_credit(
+        old_order, planned.items, new_order.due, stamp, link, new_order.head.user_id, reference
+    )
     return ways
 
 

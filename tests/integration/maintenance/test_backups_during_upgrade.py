@@ -20,7 +20,9 @@ SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)
 WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
-    "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version"},
+    "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version", "lots", "rest_cost", "lost_savings"},
+    "type:lot": {"promotion_id", "units", "saving", "groups"},
+    "type:lost_saving": {"handover", "amount", "is_waived", "uncollected"},
     "shop_versions": {"renamings"},
     "type:name_change": {"subject", "former", "name", "ended_at", "request_id", "request_digest"},
     "type:entry_link": {"entry", "purpose", "order_id", "is_late"},

@@ -2,7 +2,7 @@
 
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.excess_deposits import shrink
-from tests.support.effects.promotions import promote
+from tests.support.effects.promotions import TRADE, promote
 from tests.support.effects.sales import FULFILLED, PAID, WRONG_TOTAL, shared_case
 
 WRONG_UNIT = {"items.unit": Refused("g", "REQUEST_INVALID")}
@@ -29,6 +29,23 @@ def units(operation, shop):
 def fee(operation, shop):
     url, _ = shrink(shop)
     return Call(f"{url}/cancellations{'/preview' if operation == 'preview_cancellation' else ''}", {}, {"fee": 5})
+
+
+def all_of_an_offer(shop):
+    """Return the URL of a paid order that just reaches a step, and one of its units."""
+    promote(shop, **TRADE | {"steps": [{"from": 4, "percent": 10}]})
+    item = {"product_id": shop.product(9), "quantity": 4}
+    order = shop.send("POST", "/orders", {"items": [item], "apply_promotions": True})
+    shop.send("POST", f"/orders/{order['order_id']}/payment", {"method": "CARD"})
+    return f"/orders/{order['order_id']}", [item | {"quantity": 1}]
+
+
+@shared_case("give_up_items", "preview_cancellation", "swap_items")
+def undeliverable(operation, shop):
+    url, items = all_of_an_offer(shop)
+    path = {"give_up_items": "cancellations", "preview_cancellation": "cancellations/preview", "swap_items": "swaps"}
+    body = {"items": items} | ({"cancelled": items} if operation == "swap_items" else {})
+    return Call(f"{url}/{path[operation]}", body, {"undeliverable": True})
 
 
 @case("preview_change")

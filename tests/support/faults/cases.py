@@ -32,6 +32,7 @@ from tests.support.effects import (
     consignments,
     events,
     invoices,
+    order_previews,
     promotions,
     quotes,
     sales,
@@ -271,6 +272,12 @@ def give_up(shop, handed_over=0):
 
 
 case("give_up_items-rest")(partial(give_up, handed_over=1))
+
+
+@case("give_up_items-offer")
+def give_up_a_part_of_an_offer(shop):
+    url, items = order_previews.all_of_an_offer(shop)
+    return Call(f"{url}/cancellations", till(shop) | {"items": items})
 
 
 @case("give_up_items-fee")

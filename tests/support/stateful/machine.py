@@ -544,7 +544,8 @@ class StoreMachine(RuleBasedStateMachine):
 
     @order_action(3, lambda order: order.status == "PAID")
     def give_up(self, number):
-        body = {"items": [self.some_units(number, by_line=self.one_in(2))]} | self.some_payout()
+        body = {"items": [self.some_units(number, by_line=self.one_in(2))], "undeliverable": self.one_in(4)}
+        body |= self.some_payout()
         self.send_for_order(number, "POST", "/cancellations", body, Shop.give_up)
 
     @order_action(2, lambda order: order.status in ("CONFIRMED", "PAID"))

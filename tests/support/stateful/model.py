@@ -12,6 +12,7 @@ from itertools import takewhile
 
 from tests.support.stateful.amounts import cents, require, rounded, spread
 from tests.support.stateful.goods import MAIN, Purchase, Transfer, units_of
+from tests.support.stateful.parts import divide_refund, find_costs, find_values, list_pieces
 from tests.support.stateful.promotions import find_savings
 
 INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
@@ -81,6 +82,12 @@ class Line:
     refunded: int = 0
     taxes_refunded: Counter = field(default_factory=Counter)
     early: Counter = field(default_factory=Counter)  # refunded without units, for those still out: None and each tax
+    rest_cost: int | None = None  # of the `rest_units`, once a cancellation has made them dearer
+    rest_units: int = 0
+
+    @property
+    def kept(self):
+        return self.quantity - self.returned - self.given_up
 
     @property
     def waiting(self):
@@ -134,6 +141,9 @@ class Order:
     location: str
     promotions: list = field(default_factory=list)
     savings: dict = field(default_factory=dict)  # by promotion, for each line
+    taken: dict = field(default_factory=dict)  # the units, by promotion and line
+    pieces: dict = field(default_factory=dict)
+    uncollected: int = 0  # of the savings that cancellations have ended
     earning: Earning = Earning()
     taxes_paid_back: Counter = field(default_factory=Counter)
     status: str = "CONFIRMED"
@@ -346,7 +356,8 @@ class Shop:
             for line in order.lines
         ]
         weighed = {key for key, product in self.products.items() if product.price_per > 1}
-        order.savings = find_savings(order.promotions, order.lines, amounts, weighed)
+        order.savings, order.taken = find_savings(order.promotions, order.lines, amounts, weighed)
+        order.pieces = list_pieces(order, weighed)
         amounts = [amount - sum(parts) for amount, *parts in zip(amounts, *order.savings.values(), strict=True)]
         for discount in order.discounts:
             bases = [
@@ -513,6 +524,66 @@ class Shop:
 
     # Refunds
 
+    def _refund(self, order, chosen, count, smaller=None):
+        """Add the chosen units to this `count` of their lines, book their refund, and return it."""
+        if order.pieces or any(line.rest_cost is not None for line in order.lines):
+            before = find_values(order, self.prices_include_tax)
+            _count_back(chosen, count)
+            return self._refund_difference(order, chosen, before, smaller)
+        for line, units in chosen:
+            setattr(line, count, getattr(line, count) + units)
+        return sum(self._refund_units(line, units, smaller) for line, units in chosen)
+
+    def _refund_difference(self, order, chosen, before, smaller=None):
+        """Book by how much the values of the kept units have fallen, or a `smaller` amount."""
+        indexes = [index for line, _ in chosen for index, other in enumerate(order.lines) if other is line]
+        amounts = divide_refund(order, indexes, before, find_values(order, self.prices_include_tax))
+        total, so_far = sum(amounts.values()), 0
+        paid_out = total if smaller is None else smaller
+        require(paid_out <= total, INVALID)
+        for index, amount in amounts.items():
+            if amount:
+                line, part = order.lines[index], paid_out * (so_far + amount) // total - paid_out * so_far // total
+                left = (line.taxes - line.taxes_refunded).items()
+                taxes = {code: rounded(Fraction(tax * amount, line.payable - line.refunded)) for code, tax in left}
+                self._book_return(
+                    line, part, {code: rounded(Fraction(tax * part, amount)) for code, tax in taxes.items()}
+                )
+                so_far += amount
+        return paid_out
+
+    def _price_alone(self, order):
+        """Return the order of only the kept units, and by how much they would be dearer in it."""
+        rest = deepcopy(order)
+        for line in rest.lines:
+            line.quantity = line.kept
+        self._price(rest, is_new=False)
+        return rest, rest.goods - sum(find_costs(order, self.prices_include_tax).values())
+
+    def _refund_wish(self, order, chosen):
+        """Book the refund of units that the customer cancels, less what the rest loses by that."""
+        shop, trial, same_units = deepcopy((self, order, chosen))
+        in_full = shop._refund(trial, same_units, "given_up")
+        rest, loss = self._price_alone(trial)
+        codes = {code for line in order.lines for code in line.taxes}
+        tolerance = (len(chosen) + 1) * (len(codes) + 1)
+        granted = self._price_alone(order)[1] - order.uncollected
+        loss -= granted if granted > tolerance else 0
+        if not order.savings or loss <= tolerance:
+            return self._refund(order, chosen, "given_up")
+        before, costs = find_values(order, self.prices_include_tax), find_costs(trial, self.prices_include_tax)
+        _count_back(chosen, "given_up")
+        order.uncollected = max(loss - in_full, 0)
+        rises = [max(rest.lines[index].payable - cost, 0) for index, cost in costs.items()]
+        reductions = spread(rest.goods - sum(costs.values()) - min(loss, in_full), rises)
+        for index, reduction in zip(costs, reductions, strict=True):
+            line, cost = order.lines[index], rest.lines[index].payable - reduction
+            has_lots = index in order.pieces or index in rest.pieces or line.rest_cost is not None
+            if line.kept and (has_lots or cost != costs[index]):
+                line.rest_cost, line.rest_units = cost, line.kept
+        order.pieces = rest.pieces
+        return self._refund_difference(order, chosen, before)
+
     def _refund_units(self, line, units, chosen=None):
         """Book the refund of units that the line already counts as back. `chosen` is a smaller amount."""
 
@@ -613,10 +684,9 @@ class Shop:
         self._pay_back(order, amount, body)
 
     def _return_units(self, order, item, location, chosen=None):
-        amount, (product_id, quantity) = 0, self.unpack(item["product_id"], item["quantity"])
-        for line, units in _choose_units(order, [item], lambda line: line.handed_over - line.returned):
-            line.returned += units
-            amount += self._refund_units(line, units, chosen)
+        product_id, quantity = self.unpack(item["product_id"], item["quantity"])
+        units = _choose_units(order, [item], lambda line: line.handed_over - line.returned)
+        amount = self._refund(order, units, "returned", chosen)
         if item["restock"]:
             self.stock(product_id, location).receive(quantity)
         return amount
@@ -670,9 +740,8 @@ class Shop:
                 self.cancel(order, body)
                 return
             order.status = "FULFILLED"
-        for line, units in chosen:
-            line.given_up += units
-        self._pay_back(order, sum(self._refund_units(line, units) for line, units in chosen), body)
+        amount = self._refund(order, chosen, "given_up") if body["undeliverable"] else self._refund_wish(order, chosen)
+        self._pay_back(order, amount, body)
 
     def cancel(self, order, body):
         require(not any(line.handed_over for line in order.lines), CONFLICT)
@@ -703,6 +772,13 @@ class Shop:
         self.book(CASH, "cash_differences", counted - self.drawer)
         self.book(CASH, "cash_transfers", self.cash_moved - (counted - left))
         self.shift, self.drawer, self.cash_moved = self.shift + 1, left, 0
+
+
+def _count_back(chosen, count):
+    """Add units to this `count` of their lines. They use up their share of the refunds without units."""
+    for line, units in chosen:
+        line.early -= Counter({code: rounded(Fraction(whole * units, line.kept)) for code, whole in line.early.items()})
+        setattr(line, count, getattr(line, count) + units)
 
 
 def _part_in_points(order, amount):

@@ -7,7 +7,10 @@ from tests.support.stateful.amounts import cents, rounded, spread
 
 
 def find_savings(promotions, lines, amounts, weighed):
-    """Return what each promotion takes off each line. `amounts` are the totals, `weighed` ids of products."""
+    """Return what each promotion takes off each line, and the units that it takes of each.
+
+    `amounts` are the totals, `weighed` ids of products.
+    """
     # A weighed line is one unit that no group takes. Each unit is its line's index and its price, dearest first.
     prices = [amount if line.product_id in weighed else line.price for line, amount in zip(lines, amounts, strict=True)]
     ranked = sorted(range(len(lines)), key=lambda at: (-prices[at], lines[at].product_id or "", lines[at].quantity))
@@ -17,8 +20,9 @@ def find_savings(promotions, lines, amounts, weighed):
         if lines[index].product_id
         for _ in range(min(lines[index].quantity, 1) if lines[index].product_id in weighed else lines[index].quantity)
     ]
-    left, savings = list(amounts), {}
+    left, savings, units_taken = list(amounts), {}, {}
     for promotion in sorted(promotions, key=lambda one: one["kind"] == "spend"):
+        taken = []
         if promotion["kind"] == "spend":
             weights = [amount if line.product_id else 0 for line, amount in zip(lines, left, strict=True)]
             saved = min(cents(promotion["amount"]), sum(weights)) if sum(weights) >= cents(promotion["minimum"]) else 0
@@ -39,7 +43,8 @@ def find_savings(promotions, lines, amounts, weighed):
                 by_line[unit[0]] += unit[1]
             weights = [by_line[index] for index in range(len(lines))]
         if saved:
+            units_taken[promotion["promotion_id"]] = Counter(index for index, _ in taken)
             by_rank = spread(saved, [weights[index] for index in ranked])
             parts = savings[promotion["promotion_id"]] = [by_rank[ranked.index(index)] for index in range(len(lines))]
             left = [amount - part for amount, part in zip(left, parts, strict=True)]
-    return savings
+    return savings, units_taken

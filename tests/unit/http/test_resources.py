@@ -249,6 +249,7 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
             "refund": "29.99",
             "note": "Too small",
             "kind": "RETURNED",
+            "lost_saving": None,
             "location": "main",
             "items": [{"product_id": str(ID), "quantity": 1, "restock": True, "line": 0, "refund": "29.99"}],
         }

@@ -12,6 +12,7 @@ import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { taxOf } from "../tax-parts.js";
 import { decimalOf, figures, methodName, moneyOf, nameUnits, unitsOf } from "./labels.js";
+import { describeLostSaving } from "./lost-saving.js";
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, lateMark, Readiness } from "./readiness.js";
@@ -248,7 +249,10 @@ function drawHistory({ history, returns, reviews }) {
     ...history
       .filter((one) => one.status !== "PENDING")
       .map((one) => ({ ...one, text: t(`became_${one.status}`), note: null })),
-    ...returns.map((one) => ({ ...one, text: t(`return_${one.kind}`, { refund: money(one.refund) }) })),
+    ...returns.map((one) => ({
+      ...one,
+      text: [t(`return_${one.kind}`, { refund: money(one.refund) }), ...describeLostSaving(one)].join(" · "),
+    })),
     ...reviews.map((one) => ({ ...one, text: t("reviewed") })),
   ].sort((one, other) => one.at.localeCompare(other.at));
   const items = events.map(({ at, text, by, note }) =>

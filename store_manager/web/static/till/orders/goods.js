@@ -11,6 +11,7 @@ import {
   ownMethods,
   unitsOf,
 } from "../../shared/orders/labels.js";
+import { describeLostSaving } from "../../shared/orders/lost-saving.js";
 import { unitsToReturn } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused, Unanswered, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -159,7 +160,9 @@ export function useNewGoods(till, order, chosen, basket) {
         ...(cart.request().discounts ?? []).map(
           ({ reason }) => `${t("discount", { reason })} ${moneyOf(-cart.priced.discounts[0])}`,
         ),
-        ...(planned && isDue(planned) ? [t("to_pay", { amount: money(planned.due) })] : describePayback(planned)),
+        ...(planned && isDue(planned)
+          ? [t("to_pay", { amount: money(planned.due) }), ...describeLostSaving(planned)]
+          : describePayback(planned)),
       ]),
     /** @param {string} name @param {bigint} credit */
     drawValues: (name, credit) =>

@@ -1,8 +1,10 @@
 // Asks the store what a step would pay back, while its form is filled in.
 
 import { methodName } from "../../shared/orders/labels.js";
+import { describeLostSaving } from "../../shared/orders/lost-saving.js";
 import { call, Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
+import { Field } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
@@ -47,14 +49,24 @@ export function usePreview({ order_id }, step, body) {
   return { figures: latest.current ?? null, isLoading, hasFailed: Boolean(load.error), notice, settle, reload };
 }
 
-/** Say what will be paid back by which method, and what is kept for spent points. @param {Preview} preview */
+/**
+ * Ask whether the shop can't deliver, if that would change the refund. The store knows it of goods that it lacks.
+ * @param {{ form: { values: Record<string, any> }, figures: Preview }} props
+ */
+export function UndeliverableField({ form, figures }) {
+  const lost = figures?.lost_saving;
+  const isAsked = lost && (!lost.is_waived || "undeliverable" in form.values);
+  return isAsked ? h(Field, { name: "undeliverable", label: t("undeliverable"), kind: "checkbox" }) : null;
+}
+
+/** Say what will be paid back by which method, and what is kept. @param {Preview} preview */
 export function describePayback(preview) {
   const { payouts = [], kept_for_points: kept = "0" } = preview ?? {};
   const sentences = [
     ...payouts.map(({ amount, method }) => t("to_pay_back", { amount: money(amount), method: methodName(method) })),
     ...(Number(kept) ? [t("kept_for_points", { amount: money(kept) })] : []),
   ];
-  return sentences.length > 0 ? sentences : [t("nothing_to_pay_back")];
+  return [...(sentences.length > 0 ? sentences : [t("nothing_to_pay_back")]), ...describeLostSaving(preview)];
 }
 
 /** @param {Preview | undefined} preview */

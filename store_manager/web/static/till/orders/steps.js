@@ -27,7 +27,7 @@ import { useLoad } from "../../ui/loading.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { describePayback, usePreview } from "./preview.js";
+import { describePayback, UndeliverableField, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
 
@@ -194,7 +194,8 @@ export function Cancellation({ order, till, finish, onCancel }) {
   );
   const isWhole = isAll && order.lines.every((line) => !line.handed_over);
   const fee = readAmount(form.values.fee, order.paid);
-  const asked = { items: isAll ? undefined : chosen.map(namedLine), fee, method: form.values.method || undefined };
+  const { method, undeliverable } = form.values;
+  const asked = { items: isAll ? undefined : chosen.map(namedLine), fee, method: method || undefined, undeliverable };
   const preview = usePreview(order, "cancellations", chosen.length > 0 && Number(order.paid) > 0 ? asked : null);
   const nearestFee = preview.figures?.total;
   const isLowered = fee && nearestFee && !preview.isLoading && unitsOf(nearestFee) < unitsOf(fee);
@@ -242,6 +243,7 @@ export function Cancellation({ order, till, finish, onCancel }) {
     },
     h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("cancel_warning")),
     allows(order, "CANCEL_UNITS") && h(UnitFields, { order, form, available: unitsToHandOver }),
+    h(UndeliverableField, { form, figures: preview.figures }),
     allows(order, "CANCEL_WITH_FEE") &&
       h(Field, {
         name: "fee",

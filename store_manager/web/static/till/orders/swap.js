@@ -3,6 +3,7 @@
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { targetOf } from "../../shared/orders/corrections.js";
 import { unitsOf } from "../../shared/orders/labels.js";
+import { describeLostSaving } from "../../shared/orders/lost-saving.js";
 import { unitsToHandOver } from "../../shared/orders/refunds.js";
 import { callOnce, Refused } from "../../ui/api.js";
 import { useForm } from "../../ui/form.js";
@@ -16,7 +17,7 @@ import { awaitStep, noteChange } from "../offline/sent-steps.js";
 import { sendAllowingShort } from "../shortages.js";
 import { isDue, paysBack, useNewGoods } from "./goods.js";
 import { carryOutcome, outcomeOf } from "./outcome.js";
-import { usePreview } from "./preview.js";
+import { UndeliverableField, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
 import { chosenUnits, namedLine, typedUnits, UnitFields } from "./units.js";
 
@@ -48,7 +49,8 @@ export function Swap({ till, order, onEnd }) {
   const { cart } = goods;
   const cancelled = chosen.map(namedLine);
   const method = form.values.method || undefined;
-  const asked = { items: cancelled, swap_total: cart.total, method };
+  const { undeliverable } = form.values;
+  const asked = { items: cancelled, swap_total: cart.total, method, undeliverable };
   const preview = usePreview(order, "cancellations", chosen.length > 0 ? asked : null);
   const { refund = "0", due = "0" } = preview.figures ?? {};
 
@@ -57,7 +59,7 @@ export function Swap({ till, order, onEnd }) {
     const summary = goods.summarise(await preview.settle());
     const { items, discounts = [], expected_total, apply_promotions, promotion_codes } = cart.request();
     const basket = { items, discounts, expected_total, apply_promotions, promotion_codes, ...flag };
-    const body = { ...basket, cancelled, method, till: till.code };
+    const body = { ...basket, cancelled, method, undeliverable, till: till.code };
     noteChange(order, t("step_swap"), "end");
     const request = callOnce("POST", "/orders/{order_id}/swaps", { ...targetOf(order), body, summary });
     showSwapped(order, await awaitStep(order.order_id, request));
@@ -83,13 +85,22 @@ export function Swap({ till, order, onEnd }) {
     await sendAllowingShort({ till, cart, action: "order" }, sendHeld, goods.certainShortages).catch(handleRefusal);
   }
 
-  const toPay = h(Notice, null, h("strong", null, t("to_pay", { amount: money(due) })));
+  const toPay = h(
+    Notice,
+    null,
+    h("p", null, h("strong", null, t("to_pay", { amount: money(due) }))),
+    describeLostSaving(preview.figures).map((text) => h("p", null, text)),
+  );
   const summary = !cart.isEmpty && (isDue(preview.figures) ? toPay : preview.notice);
   const hasRest = (paysBack(preview.figures) || method) && !cart.isEmpty;
   return goods.draw(
     { form, submit: t("swap_now"), onSubmit, onCancel: () => onEnd(null), summary },
     unitsOf(refund),
-    [h("h3", null, t("swap_out")), h(UnitFields, { order, form, available: unitsToHandOver })],
+    [
+      h("h3", null, t("swap_out")),
+      h(UnitFields, { order, form, available: unitsToHandOver }),
+      h(UndeliverableField, { form, figures: preview.figures }),
+    ],
     [hasRest && h(RefundMethod, null), goods.drawValues("swap_value", unitsOf(refund))],
   );
 }
