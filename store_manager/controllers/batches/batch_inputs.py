@@ -192,7 +192,9 @@ PRICE_BATCH = input_of(
             description="The `next` value of the previous request for the same category",
             limits={"minLength": 1, "maxLength": 500},
         ),
-        "location": LocationField("With `category`: the location whose prices change; by default all"),
+        "location": LocationField(
+            "Whose prices change, unless a line names another. By default, a category's change at all"
+        ),
     },
 )
 ADJUSTMENT_BATCH = input_of(

@@ -48,5 +48,5 @@ def test_a_manager_of_a_branch_sets_only_its_prices(api, soaps, monkeypatch):
     with monkeypatch.context() as limited:
         limit_caller(limited, NORTH)
         api.call("POST", "/batches/prices", lines=[line], status=403)
-        api.call("POST", "/batches/prices", lines=[line | {"location": NORTH}], status=207)
+        api.call("POST", "/batches/prices", lines=[line], location=NORTH, status=207)
     assert prices_of(api, own) == [("5.00", {NORTH: "7.50"})]
