@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 def is_needed(old_order: Order, key: IdempotencyKey | None) -> bool:
     """Tell whether the upgrade is unfinished, or this key has booked a return that no written sale had waited for."""
-    if not (upgrades.is_finished() or upgrades.read()):
+    if not upgrades.is_finished_now():
         return True
     if key is None or not _list_returns(old_order, key):
         return False
