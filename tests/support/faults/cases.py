@@ -587,6 +587,7 @@ case("change_user")(lambda shop: Call(f"/users/{shop.user()}", {"name": "Eve", "
 case("arrange_favourites")(lambda shop: Call("/shop/favourites", {"favourites": [shop.product()]}))
 case("change_promotion")(lambda shop: Call(f"/promotions/{promotions.promote(shop)}", {"percent": 20}))
 case("delete_promotion")(lambda shop: Call(f"/promotions/{promotions.promote(shop)}"))
+case("create_promotion-kit")(lambda shop: Call("/promotions", promotions.kit_of(shop)))
 
 
 @case("restore_product")
