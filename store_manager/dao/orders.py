@@ -402,7 +402,9 @@ def overwrite(stored: Order, later: Order) -> bool:
 
 def _replace_line(line: OrderRow) -> BatchPart:
     # These columns are named, so that nulls are written.
-    return _INSERT_LINE.part(line, pricing=line.pricing, line_note=line.line_note, lots=line.lots)
+    return _INSERT_LINE.part(
+        line, pricing=line.pricing, line_note=line.line_note, lots=line.lots, regular_price=line.regular_price
+    )
 
 
 def _note_lines(order: Order, notes: Mapping[int, str | None] | None) -> tuple[Order, list[BatchPart]]:

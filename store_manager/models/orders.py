@@ -328,6 +328,8 @@ class OrderRow(VersionedModel):
     """What its `lots` cost with taxes, once a cancellation has priced the rest again. They then hold only that rest."""
     lost_savings = hidden(FrozenList(columns.UserDefinedType(LostSaving), default=None))
     """The cancellations that have ended an offer for the rest, oldest first. Only the first line has it."""
+    regular_price = hidden(columns.Decimal())
+    """The product's regular price when it was ordered, if `unit_price` is its sale price. Older lines have none."""
     stock_version = hidden(columns.BigInt())
     """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
     points_follow_kept = hidden(columns.Boolean())

@@ -86,6 +86,8 @@ test("a group's price competes with a sale price", () => {
   const totalAt = (sale_price) =>
     priceOf({ ...add(EMPTY, { product: { ...RED, sale_price } }, NOW), customer: TRADER }).total;
   assert.deepEqual([totalAt("7.00"), totalAt("9.50")], [700n, 900n]);
+  const [line] = wines(1, 1).lines;
+  assert.equal(priceOf({ ...EMPTY, lines: [{ ...line, regularPrice: "20.00" }], customer: TRADER }).total, 1000n);
 });
 
 test("a line's saving leaves out what the whole basket saves", () => {

@@ -234,6 +234,12 @@ ORDER_LINE = Representation(
             description="Its `cost` when it was ordered",
             **OPTIONAL,
         ),
+        "regular_price": MoneyField(
+            attribute="row.regular_price",
+            description="Only beside a sale price: the price from which a customer group's percent starts",
+            example="34.99",
+            **OPTIONAL,
+        ),
     },
 )
 REFUNDED_ITEM = Representation(

@@ -324,6 +324,8 @@ def build_line(
     A product without a state is one that the store does not know, in an offline sale. It has no stock.
     A pack becomes units of its base product, which is in `found`.
     """
+    unit_price = product.price_at(at) if item.price is None else item.price
+    has_sale_price = unit_price == product.sale_price and unit_price < product.price
     return OrderRow(
         order_id=order_id,
         line=number,
@@ -332,7 +334,8 @@ def build_line(
         name=name_with_options(product),
         line_note=item.note or None,
         quantity=item.quantity * (product.pack_units or 1),
-        unit_price=product.price_at(at) if item.price is None else item.price,
+        unit_price=unit_price,
+        regular_price=product.price if has_sale_price and upgrades.is_finished() else None,
         pricing=LinePricing(
             taxes=dict.fromkeys(taxes, ZERO),
             tracked=product.state is not None and product.tracked,

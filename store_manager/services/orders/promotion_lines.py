@@ -121,7 +121,7 @@ def describe_goods(lines: Sequence[OrderRow], offering: Offering, location: str)
                 sold_as.price_per,
                 bool(sold_as.unit),
                 bool(product.pack_of),
-                product.at(location).price if row.unit_price == product.sale_price else None,
+                row.regular_price or (product.at(location).price if row.unit_price == product.sale_price else None),
             )
     return goods
 

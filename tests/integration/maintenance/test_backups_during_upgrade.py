@@ -20,7 +20,16 @@ SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)
 WAITING = {
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
-    "orders": {"points_follow_kept", "entry_links", "old_order_id", "old_version", "lots", "rest_cost", "lost_savings"},
+    "orders": {
+        "points_follow_kept",
+        "entry_links",
+        "old_order_id",
+        "old_version",
+        "regular_price",
+        "lots",
+        "rest_cost",
+        "lost_savings",
+    },
     "type:lot": {"promotion_id", "units", "saving", "groups"},
     "type:lost_saving": {"handover", "amount", "is_waived", "uncollected"},
     "shop_versions": {"renamings"},

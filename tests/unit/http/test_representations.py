@@ -243,7 +243,7 @@ def test_an_order_is_answered_with_its_static_columns_once_and_all_others_in_its
     assert set(answered["lines"][0]) == {
         *("product_id", "sku", "name", "quantity", "unit_price", "total"),
         *("handed_over", "returned", "given_up", "refunded", "line", "discount", "taxes", "payable", "unit_cost"),
-        *("card_id", "pack_of", "pack_units", "returned_units", "note", "tracked", "savings"),
+        *("card_id", "pack_of", "pack_units", "returned_units", "note", "tracked", "savings", "regular_price"),
     }
     assert [change["status"] for change in answered["history"]] == ["PENDING", "CONFIRMED"]
     assert not {"reached", "version", "settled", "line", "change_id"} & set(answered)

@@ -20,6 +20,7 @@ import { isMoney } from "./tenders.js";
  * @property {Product} product
  * @property {number} quantity
  * @property {string} price
+ * @property {string | undefined} [regularPrice] What the sale price of an order's line has replaced.
  * @property {string} [note]
  * @property {string} [priceBefore] The price that the line showed before it changed.
  * @property {number} [quoteLine] The line of the basket's quote whose price it has. It never has more units than that line.
@@ -352,11 +353,12 @@ export function priceBasket(basket, shop, at) {
   const places = shop.decimal_places;
   const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
   const rates = { ...splitRates(ratesAt(shop, at), terms.exemptFrom), ...order?.rates };
-  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }) => {
+  const goods = lines.map(({ product, quantity, price: unitPrice, regularPrice: ofOrder, orderTaxes }) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(taxOf(code))));
     const pricePer = product.price_per ?? 1;
-    const regularPrice = Number(unitPrice) === Number(product.sale_price) ? toUnits(product.price, places) : undefined;
+    const hasSalePrice = Number(unitPrice) === Number(product.sale_price);
+    const regularPrice = toUnits(ofOrder ?? (hasSalePrice ? product.price : unitPrice), places);
     return { quantity, unitPrice: toUnits(unitPrice, places), regularPrice, pricePer, taxes, product };
   });
   const loads = cards.map(({ amount }) => ({

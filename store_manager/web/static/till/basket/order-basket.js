@@ -75,7 +75,21 @@ export function basketOfOrder({ order, quote, group }, till) {
   const groupOffers = groupOffersOf(order, group, [...(quote?.promotions ?? []), ...all]);
   const sold = /** @type {OrderLine[]} */ (order.lines).filter((line) => line.quantity > 0);
   const lines = sold.map(
-    ({ line, product_id, sku, name, quantity, unit_price, unit, price_per, pack_of, taxes, note, savings }) => ({
+    ({
+      line,
+      product_id,
+      sku,
+      name,
+      quantity,
+      unit_price,
+      unit,
+      price_per,
+      pack_of,
+      taxes,
+      note,
+      savings,
+      regular_price,
+    }) => ({
       id: line,
       orderLine: line,
       groupOffers: groupOffers.ofLine(savings),
@@ -90,6 +104,7 @@ export function basketOfOrder({ order, quote, group }, till) {
       },
       quantity,
       price: unit_price,
+      regularPrice: regular_price ?? undefined,
       note: note ?? undefined,
       orderTaxes: [...new Set(taxes.map((tax) => taxOf(tax.code)))],
     }),
