@@ -141,8 +141,11 @@ def test_an_offer_is_left_out_if_the_taxes_would_raise_the_total():
 
 
 def test_an_offer_without_a_rival_is_left_out_if_the_basket_would_miss_a_minimum():
-    case = ([line(5, "10.00")], [promotion("each", percent=10), promotion("spend", minimum="50.00", amount="15.00")])
-    assert str(total_of(*case)) == price_at_till([case])[0]["total"] == "35.00"
+    case = (
+        [line(5, "10.00", "tea"), line(1, "10.00", "mug", product_id=MUG)],
+        [each("tea", percent=10), each("mug", amount="1.00"), spend("59.00", amount="15.00")],
+    )
+    assert str(total_of(*case)) == price_at_till([case])[0]["total"] == "44.00"  # only the mug keeps its offer
 
 
 def test_ids_break_a_tie_and_place_the_cent_that_is_left():
