@@ -14,6 +14,7 @@ from store_manager.services.orders import lifecycle
 from store_manager.services.shop import shop
 from store_manager.services.till_records.records import Record
 from tests.support.shop import sale_items
+from tests.support.shop.invoices import BUYER, invoicing_shop
 from tests.support.shop.promotions import new_item
 from tests.support.shop.sale_items import CARD, one, pick
 from tests.support.shop.tills import configured_shop
@@ -246,3 +247,26 @@ def test_a_changed_order_has_the_lots_of_its_new_items_and_a_tills_record_keeps_
 
     api.on(order, "fulfilment")
     assert [take_back(api, order, units(shirts, count)) for count in (1, 2, 2)] == ["12.00", "12.00", "24.00"]
+
+
+# Papers and books
+
+
+def test_credit_notes_and_the_journal_reverse_the_whole_sale_once_the_rest_is_back(api):
+    with invoicing_shop():
+        cork, wine = sale_items.new_item("1.00"), sale_items.new_item("50.00", 4)
+        a_fifth_off(api, cork, wine, pieces=5)
+        before = api.get("/orders/reports/taxes")
+        order = paid_order(api, cork, wine)
+        invoice = api.on(order, "invoices", buyer=BUYER)
+        assert cancel(api, order, cork) == "0.00"
+        cancel(api, order, one(wine))
+        api.on(order, "fulfilment")
+        take_back(api, order, units(wine, 3))
+        assert [item["quantity"] for item in api.on(order, verb="GET")["returns"][-1]["items"]] == [3, 0]
+        notes = api.get(f"/invoices?corrects={invoice['number']}")["invoices"]
+        assert sum(Decimal(note["total"]) for note in notes) == Decimal(invoice["total"])
+        after = api.get("/orders/reports/taxes")
+        assert Decimal(after["sales"]) - Decimal(before["sales"]) == 134  # 160.80 without the VAT of 20 %
+        assert after["revenue"] == before["revenue"]
+        assert (sale_items.stock_of(cork), sale_items.stock_of(wine)) == ((50, 0), (50, 0))
