@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from docs.postman.example import Json
 
-MAX_LIST_LENGTH = 3
+MAX_LIST_LENGTH = 2
 KEPT_HEADERS = ("Content-Type", "Location", "ETag", "Idempotency-Replayed")
 KEPT_METRIC = "store_writable"
 

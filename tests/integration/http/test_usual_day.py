@@ -15,7 +15,7 @@ from store_manager.controllers.shop.barcode_images import draw_for_label
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.samples import pictures
 from tests.support.servers.mail_servers import SENDER, with_settings
-from tests.support.shop.invoices import BUYER, invoicing_shop
+from tests.support.shop.invoices import BUYER, failing_credit_notes, invoicing_shop
 from tests.support.shop.locations import NORTH, chain_of_shops
 from tests.support.shop.promotions import remove_promotions
 from tests.support.shop.sale_items import CARD, new_item, one, pick, stock_of
@@ -247,6 +247,22 @@ def test_a_customer_earns_points_and_pays_off_an_account(api, mug, jane):
     assert read(api, f"/users/buyers?product_id={mug['product_id']}", "buyers", "name quantity") == [("Jane", 3)]
     api.call("PATCH", user, customer_group="Trade")
     assert "Trade" in api.get("/users/groups")["customer_groups"]
+
+
+def test_a_customer_group_is_renamed(api, jane):
+    user, former, name = f"/users/{jane['user_id']}", uuid4().hex, uuid4().hex
+    api.call("PATCH", user, customer_group=former)
+    assert api.post("/users/groups/renamings", {"from": former, "to": name}, status=200)["finished"]
+    assert api.get(user)["customer_group"] == name
+
+
+def test_a_credit_note_that_was_not_issued_is_waived(api, mug):
+    sale = api.sell(one(mug), payments=[CARD])
+    api.on(sale, "invoices", buyer=BUYER)
+    with failing_credit_notes():
+        api.on(sale, "returns", items=[one(mug)])
+    api.request("POST", f"/orders/{sale['order_id']}/credit-note-waivers", {"entry": 2})
+    assert ("CREDIT_NOTE_WAIVED",) in read(api, f"/changes?id={sale['order_id']}", "changes", "action")
 
 
 def test_the_tests_above_have_called_every_route(app, called, request):
