@@ -202,6 +202,9 @@ class StoreCopy:
             self._copy_again("order_addresses", *key)
         for entry in order.stored_entries:
             self._need_shift(entry.till, entry.shift)
+        # Both orders of a swap or an exchange belong into the copy, and the other one may be newer than its read.
+        linked = {entry.link.order_id for entry in order.stored_entries if entry.link and entry.link.order_id}
+        self._stale_orders |= linked - self._recent.keys()
 
     def _note_holder(self, holders: Holders, key: tuple[UUID], rows: list[RowCopy]) -> None:
         """Read the former holder of a SKU, barcode or e-mail address again, so that the copy does not have two."""

@@ -19,7 +19,8 @@ from store_manager.models.orders import Order, OrderStatus
 from store_manager.models.stocks import Action, StockPlace
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
-from store_manager.services.orders import crash_recovery, effects, stock_replay
+from store_manager.services.orders import crash_recovery, effects, stock_replay, swap_endings
+from store_manager.services.stock import reservations
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -48,7 +49,16 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
             book.apply()
     for order in recent:
         if not order.head.settled:
+            _reserve_new_goods(order)
             crash_recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
+
+
+def _reserve_new_goods(order: Order) -> None:
+    """Reserve the units of a PENDING order whose swap or exchange is decided: its stocks may have been read before."""
+    head = order.head
+    if head.status == OrderStatus.PENDING and head.old_order_id and not swap_endings.prevent(order):
+        made_by = order.name_for(OrderStatus.PENDING)
+        reservations.reserve(head.order_id, order.stock_demand, made_by, order.location, allow_short=True)
 
 
 def _apply_to_stocks(oldest_first: list[Order]) -> None:

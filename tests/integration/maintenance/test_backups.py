@@ -46,6 +46,8 @@ from store_manager.services.orders import (
     placing,
     sales,
     single_invoices,
+    swap_endings,
+    swap_requests,
 )
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.invoice_contents import ChosenDetails
@@ -435,6 +437,42 @@ def an_exchange_and_an_offline_sale(shop):
     sales.book_offline(OfflineSale(Basket(shop.items(1), "CAD"), [CASH], clocks.now(), shop.till))
     yield RESTORED
     assert shop.state() == (17, 0, 3 * UNIT, 4)
+
+
+def interrupt_exchange(shop, sale_id):
+    wish = exchanges.Wish([ReturnedItem(shop.product, 1)], Basket(shop.items(2), "CAD"), [CASH], till=shop.till)
+    with crashes.crash_in(swap_endings, "complete"):
+        exchange_requests.exchange(sale_id, wish)
+
+
+@story
+def an_exchange_has_only_its_return_and_began_after_the_stock_was_read(shop):
+    first = shop.sell()
+    yield "orders"
+    interrupt_exchange(shop, first)
+    yield RESTORED
+    assert shop.state() == (18, 0, 2 * UNIT, 3)
+
+
+@story
+def an_exchange_has_only_its_return_and_began_after_the_orders_were_read(shop):
+    first = shop.sell()
+    yield AFTER_ORDERS
+    interrupt_exchange(shop, first)
+    yield RESTORED
+    assert shop.state() == (18, 0, 2 * UNIT, 3)
+
+
+@story
+def a_swap_has_only_its_cancellation_and_began_after_the_stock_was_read(shop):
+    old = shop.place(1)
+    lifecycle.pay(old, CASH, till=shop.till)
+    yield "orders"
+    wish = swap_requests.Wish([ReturnedItem(shop.product, 1)], Basket(shop.items(3), "CAD"), till=shop.till)
+    with crashes.crash_in(swap_endings, "complete"):
+        swap_requests.swap(old, wish, key=(key := new_key()))
+    yield RESTORED
+    assert (balance(shop.product), lifecycle.get(key.resource_id).paid) == ((20, 3), UNIT)
 
 
 @story
