@@ -13,7 +13,7 @@ import { may, shop } from "../ui/session.js";
 import { language as pageLanguage, texts } from "../ui/texts.js";
 import { addressOfCustomer, MailButton, mayMail } from "./mail.js";
 import { printInvoice } from "./orders/printing.js";
-import { zeroPayment } from "./orders/refunds.js";
+import { wasSold, zeroPayment } from "./orders/refunds.js";
 
 /** @import { Schema } from "../ui/api.js" */
 /** @import { Values } from "../ui/form.js" */
@@ -161,8 +161,7 @@ export function InvoiceButton({ orderId, onClosed }) {
 /** Return the first entry of each refund of goods: the entries of one refund have the same time. @param {Order} order */
 function listRefunds(order) {
   const entries = order.entries.slice(zeroPayment(order)?.number ?? 0);
-  const wasSold = order.history.some(({ status }) => status === "PAID" || status === "FULFILLED");
-  const refunds = wasSold ? entries.filter(({ kind }) => kind === "REFUND") : [];
+  const refunds = wasSold(order) ? entries.filter(({ kind }) => kind === "REFUND") : [];
   return refunds.filter((one, index) => one.at !== refunds[index - 1]?.at);
 }
 

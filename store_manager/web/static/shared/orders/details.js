@@ -16,7 +16,7 @@ import { describeLostSaving } from "./lost-saving.js";
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, lateMark, Readiness } from "./readiness.js";
-import { zeroPayment } from "./refunds.js";
+import { wasSold, zeroPayment } from "./refunds.js";
 import { givenBack, SwapLinks } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -160,8 +160,7 @@ function nameEntry(entry) {
 /** @param {{ order: Order, reload: () => unknown }} props */
 function Entries({ order, reload }) {
   const { order_id, entries, currency } = order;
-  const isSold =
-    order.history.some(({ status }) => status === "PAID" || status === "FULFILLED") && order.lines.length > 0;
+  const isSold = wasSold(order) && order.lines.length > 0;
   const mails = useMails(order_id);
   const [buyer, setBuyer] = useState("");
   const id = useId();

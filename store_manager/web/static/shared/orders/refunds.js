@@ -24,6 +24,9 @@ export function inUnits(line) {
   return { ...line, ...counts, product_id: pack_of };
 }
 
+/** Tell whether an order has ever been paid in full. @param {Order} order */
+export const wasSold = ({ history }) => history.some(({ status }) => status === "PAID" || status === "FULFILLED");
+
 /** Return the payment of 0 that made an order paid, once its deposits covered its new total. @param {Order} order */
 export const zeroPayment = ({ entries, received_at }) =>
   entries.find((one) => one.kind === "PAYMENT" && one.number > 1 && !Number(one.amount) && !received_at);

@@ -1,7 +1,6 @@
 // The dialogs that change an order. Each sends the version that it shows, so nobody acts on an order they have not seen.
 
 import { findAccount } from "../../shared/accounts.js";
-import { sum } from "../../shared/amounts.js";
 import { allows } from "../../shared/orders/allowed.js";
 import { NoteField, targetOf } from "../../shared/orders/corrections.js";
 import {
@@ -29,7 +28,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { describePayback, UndeliverableField, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
-import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
+import { choosesAll, chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
 
 /** @import { Order, Units } from "../../shared/orders/refunds.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -67,8 +66,7 @@ export function HandOver({ order, asksForNote, finish, onCancel }) {
     if (repeated) {
       return form.fail(repeated, t("repeated_serial"));
     }
-    const isAll =
-      sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
+    const isAll = choosesAll(order.lines, form.values, unitsToHandOver);
     const parts = chosen.flatMap((units) => splitByNote(units, values));
     const addsNotes = parts.some(({ note }) => note);
     const items = parts.map((part) => ({ ...namedLine(part), note: part.note }));
@@ -189,9 +187,7 @@ export function Refund({ order, till, location, finish, onCancel }) {
 export function Cancellation({ order, till, finish, onCancel }) {
   const form = useForm({ ...typedUnits(order, unitsToHandOver), method: "" });
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
-  const isAll = order.lines.every(
-    (line) => (chosen.find((one) => one.line === line)?.quantity ?? 0) === unitsToHandOver(line),
-  );
+  const isAll = choosesAll(order.lines, form.values, unitsToHandOver);
   const isWhole = isAll && order.lines.every((line) => !line.handed_over);
   const fee = readAmount(form.values.fee, order.paid);
   const { method, undeliverable } = form.values;

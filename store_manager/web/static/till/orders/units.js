@@ -47,6 +47,10 @@ export const chosenUnits = (order, values, available) =>
     .map((line) => ({ line, quantity: unitsOf(line, values) }))
     .filter(({ line, quantity }) => quantity > 0 && quantity <= available(line));
 
+/** Tell whether a form's values choose every available unit. @param {Line[]} lines @param {Values} values @param {Available} available */
+export const choosesAll = (lines, values, available) =>
+  lines.every((line) => unitsOf(line, values) === available(line));
+
 /**
  * Return a form's values in which these parts are chosen too, or null if the order has too few of them left.
  * @param {Order} order @param {Available} available @param {Values} values @param {{productId: string, count: number}[]} parts
@@ -142,7 +146,7 @@ export function UnitFields({ order, form, available, opensPacks, hasFocus = true
     );
   }
 
-  const isAll = lines.every((line) => unitsOf(line, form.values) === available(line));
+  const isAll = choosesAll(lines, form.values, available);
   const toggle = () => form.set(typedUnits(order, isAll ? () => 0 : available));
   return h(
     "div",
