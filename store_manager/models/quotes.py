@@ -99,7 +99,8 @@ class SavedQuote(VersionedModel):
 
     Its prices never change. Of its customer it has only the id, so an erasure has nothing to remove here.
 
-    Partition size: 1 row, with about 250 bytes for each line, and a copy of each promotion for its goods.
+    Partition size: 1 row, with about 250 bytes for each line, and a copy of each promotion that fits its goods. Those
+    take up to 100 KB, as all promotions of the shop do. A quote that replaces another also keeps that one's copies.
     """
 
     __table_name__ = "quotes"
