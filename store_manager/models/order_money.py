@@ -214,6 +214,7 @@ class Terms(JsonValue):
     An order with an `imported_number` was sold in another program.
     `location` fixes the order's stock, prices, taxes and day. It is None for the main location.
     `promotions_version` is the version of the settings whose promotions apply. It is None unless they were asked for.
+    The `promotions` of a quote apply without that.
     """
 
     shop_version: int = 0

@@ -8,8 +8,8 @@ const SHOP = { decimal_places: 2, timezone: "UTC", prices_include_tax: false, ta
 
 const withoutNulls = (product) => Object.fromEntries(Object.entries(product).filter(([, value]) => value !== null));
 
-/** Return the request for `wanted` units by product, from a quote or as a change of an order. */
-function requestFor({ now, products, promotions, customer, quote, order, wanted }) {
+/** Return the request for `wanted` units by product, from a quote or as a change of an order. One of each `noted` gets a note. */
+function requestFor({ now, products, promotions, customer, quote, order, wanted, noted = {} }) {
   const at = new Date(now);
   const catalogue = new Map(products.map((one) => [one.product_id, withoutNulls(one)]));
   const shop = { ...SHOP, campaign: { promotions, at: Number(at), location: "main" } };
@@ -23,6 +23,9 @@ function requestFor({ now, products, promotions, customer, quote, order, wanted 
       units > present
         ? add(basket, { product: catalogue.get(id), quantity: units - present }, at)
         : takeOut(basket, id, present - units, at);
+  }
+  for (const [id, note] of Object.entries(noted)) {
+    basket = add(takeOut(basket, id, 1, at), { product: catalogue.get(id), quantity: 1, note }, at);
   }
   return requestOf(basket, priceBasket(basket, shop, at), 2);
 }

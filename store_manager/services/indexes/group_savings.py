@@ -28,7 +28,7 @@ def list_promotions(order: Order) -> list[AppliedPromotion]:
     head = order.head
     if not saving or not (head.user_id or head.customer_group or head.quote_id):
         return []
-    for_groups = _read_ids(order.terms.promotions_version or 0)
+    for_groups = _read_ids(order.terms.promotions_version or order.terms.shop_version)
     return [one for one in saving if one.promotion_id in for_groups]
 
 

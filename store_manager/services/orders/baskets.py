@@ -272,12 +272,12 @@ def find_offering(
     The offers of a quote apply even if the request asks for no promotions.
     """
     asked, promise = basket.promotions, basket.promise
-    if asked is None and not (promise and (promise.offers or promise.quote.savings)):
+    if asked is None and not (promise and promise.has_offers):
         return None
     settings = settings or shop.current()
-    running = promotion_lines.find_running(asked, settings, head.created_at, basket.location, promise) if asked else []
+    running = promotion_lines.find_running(asked, settings, head.created_at, basket.location, promise)
     groups = group_prices.of_basket(head, settings, promise.offers if promise else ())
-    return Offering(settings, found, running, groups, promise, asked.given if asked else None)
+    return Offering(settings, found, running, groups, promise, asked.given if asked else None, asked is not None)
 
 
 def find_terms(

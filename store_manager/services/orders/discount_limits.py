@@ -17,11 +17,16 @@ from store_manager.dao import users as user_rows
 from store_manager.services.shop import shop, tax_parts
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
     from decimal import Decimal
+    from uuid import UUID
 
     from store_manager.models.order_money import Discount
     from store_manager.models.orders import Order
     from store_manager.services.orders.repricing import Agreement
+
+_Goods = tuple["UUID", "Decimal"]
+"""A product and its price."""
 
 
 def find_extended_discounts(agreed: Agreement, planned: Order) -> list[Discount]:
@@ -31,14 +36,26 @@ def find_extended_discounts(agreed: Agreement, planned: Order) -> list[Discount]
     """
     before, after = agreed.order, planned
     kept = [one for one in agreed.discounts if one.line is None or after.lines[one.line].quantity]
-    discounts = after.terms.discounts
+    split = _group_copies(after.terms.discounts, len(before.lines))
     extended, has_grown = [], after.discount > before.discount
-    for old, new in zip(kept, discounts[len(discounts) - len(kept) :], strict=True):
-        had, has = _count_units(before, old.line), _count_units(after, old.line)
-        takes_more = new.applied > old.applied
+    for old, parts in zip(kept, split[len(split) - len(kept) :], strict=True):
+        had = _count_units(before, old.line)
+        has = sum((_count_units(after, part.line) for part in parts), Counter[_Goods]())
+        takes_more = sum(part.applied for part in parts) > old.applied
         if (old.amount and (had - has or takes_more)) or (old.percent and (has - had or (takes_more and has_grown))):
-            extended.append(new)
+            extended += parts
     return extended
+
+
+def _group_copies(discounts: Sequence[Discount], former_lines: int) -> list[list[Discount]]:
+    """Return each discount with the copies that follow it, which are on the lines that a note has split off."""
+    groups: list[list[Discount]] = []
+    for discount in discounts:
+        if groups and discount.line is not None and discount.line >= former_lines:
+            groups[-1].append(discount)
+        else:
+            groups.append([discount])
+    return groups
 
 
 def sign(order: Order, discounts: list[Discount], by: str | None) -> Order:
@@ -58,7 +75,10 @@ def extends_withdrawn_exemption(before: Order, after: Order) -> bool:
     return any(tax_parts.tax_of(code) in to_pay for code in waived - exempt_from)
 
 
-def _count_units(order: Order, line: int | None = None) -> Counter[tuple[int, Decimal]]:
-    """Return the units of one line or of all. A line that gets another price holds other goods."""
+def _count_units(order: Order, line: int | None = None) -> Counter[_Goods]:
+    """Return the units of one line or of all. A product at another price counts as other goods."""
     rows = order.lines if line is None else [order.lines[line]]
-    return Counter({(row.line, row.unit_price): row.quantity for row in rows})
+    units = Counter[_Goods]()
+    for row in rows:
+        units[row.as_sold.product_id, row.unit_price] += row.quantity
+    return units

@@ -96,7 +96,7 @@ def change(
     """Give a confirmed order exactly these items, and return it. Additional units get prices as in `plan`.
 
     `discounts` replace those of the order; their `line` is an index of `items`. The order keeps its tax rates.
-    It keeps its promotions too, unless `apply_promotions` or `codes` say otherwise.
+    It keeps its promotions too, unless `apply_promotions` or `codes` say otherwise. Those of its quote always stay.
     `require_price_change` is told how the change extends a discount, a saving or an exemption. It may refuse that.
     Only with a `refund` may the deposits cover the new total. The order is then PAID, and their excess is refunded.
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
@@ -296,7 +296,7 @@ def _plan(
     for number, item in enumerate(items):
         if item.product_id in pricing_by_product:
             baskets.check_unit(number, item, pricing_by_product[item.product_id].unit)
-    lines, additions = _keep_units(order, items)
+    lines, additions, origins = _keep_units(order, items)
     terms, groups = order.terms, agreed.find_group_prices(lines, asked)
     if additions:
         found = _find_products(order, items, list(additions.values()), new_product)
@@ -306,7 +306,7 @@ def _plan(
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
         raise OrderStateConflict(message, order_status=order.head.status)
-    terms = replace(terms, discounts=_choose_discounts(agreed, discounts, items, lines))
+    terms = replace(terms, discounts=_choose_discounts(agreed, discounts, items, lines, origins))
     if discounts is not None:
         agreed = agreed.without_quoted_discounts()
     planned = repricing.price(agreed, lines, terms, asked, groups)
@@ -381,16 +381,29 @@ def _add_units(
 
 
 def _choose_discounts(
-    agreed: Agreement, discounts: Sequence[Discount] | None, items: list[Item], lines: list[OrderRow]
+    agreed: Agreement,
+    discounts: Sequence[Discount] | None,
+    items: list[Item],
+    lines: list[OrderRow],
+    origins: Mapping[int, int],
 ) -> tuple[Discount, ...]:
-    """Return the new discounts on their lines. With None, return the order's, except those on lines without units."""
-    if discounts is None:
-        return tuple(kept for kept in agreed.discounts if kept.line is None or lines[kept.line].quantity)
-    return tuple(_on_line(discount, number, items, lines) for number, discount in enumerate(discounts))
+    """Return the new discounts on their lines. With None, return the order's, except those on lines without units.
+
+    A line's percent is followed by a copy for each line that a note has split off it.
+    """
+    if discounts is not None:
+        return tuple(_on_line(discount, number, items, lines) for number, discount in enumerate(discounts))
+    chosen = []
+    for kept in agreed.discounts:
+        if kept.line is None or lines[kept.line].quantity:
+            chosen.append(kept)
+        if kept.percent:
+            chosen += [replace(kept, line=line) for line, origin in origins.items() if origin == kept.line]
+    return tuple(chosen)
 
 
-def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[int, Item]]:
-    """Return the lines with those of their units that the items want, and the units to add by their item's number.
+def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[int, Item], dict[int, int]]:
+    """Return the lines with their wanted units, the units to add by their item's number, and each new line's origin.
 
     Items with a price choose first. The others keep the units of the first lines, whatever their price. Each item
     prefers the lines with its note. Units that get another note keep their price, on a line of their own.
@@ -411,16 +424,17 @@ def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[i
     spare = [line.quantity for line in lines_as_sold]
     missing = [item.quantity for item in items]
     with_price_first = sorted(enumerate(items), key=lambda numbered: numbered[1].price is None)
+    origins = {}
     for needs_same_note in (True, False):
         for number, item in with_price_first:
             for line in _list_fitting(item, lines_by_product, needs_same_note=needs_same_note):
                 units = min(missing[number], spare[line.line])
                 if units:
-                    _put_back(kept_lines, line.line, units, _choose_note(item, line))
+                    origins[_put_back(kept_lines, line.line, units, _choose_note(item, line))] = line.line
                     spare[line.line] -= units
                     missing[number] -= units
     additions = {number: replace(items[number], quantity=units) for number, units in enumerate(missing) if units}
-    return kept_lines, additions
+    return kept_lines, additions, {line: origin for line, origin in origins.items() if line != origin}
 
 
 def _list_fitting(item: Item, lines_by_product: dict[UUID, list[OrderRow]], *, needs_same_note: bool) -> list[OrderRow]:
@@ -439,14 +453,15 @@ def _choose_note(item: Item, line: OrderRow) -> str | None:
     return item.note or None
 
 
-def _put_back(lines: list[OrderRow], number: int, quantity: int, note: str | None) -> None:
-    """Put kept units on their line, or on a copy of it if the line has units with another note."""
+def _put_back(lines: list[OrderRow], number: int, quantity: int, note: str | None) -> int:
+    """Put kept units on their line, or on a copy of it if the line has units with another note. Return that line."""
     row = lines[number]
     units = quantity * read_pricing(row.pricing).units_per_item
     if row.quantity and row.line_note != note:
         lines.append(row.replace(line=len(lines), quantity=units, line_note=note))
-    else:
-        lines[number] = row.replace(quantity=row.quantity + units, line_note=note)
+        return len(lines) - 1
+    lines[number] = row.replace(quantity=row.quantity + units, line_note=note)
+    return number
 
 
 def _find_products(

@@ -27,6 +27,7 @@ class Offering:
     """All that decides the savings of an order, apart from its lines.
 
     `running` are the offers of its time, place and codes, for any customer. With `given` savings, the lines get these.
+    Unless promotions were asked for, none are running, and only those of the quote apply.
     """
 
     settings: Shop
@@ -35,6 +36,7 @@ class Offering:
     groups: GroupPrices
     promise: Promise | None = None
     given: Sequence[GivenSaving] | None = None
+    is_asked: bool = True
 
     @cached_property
     def offers(self) -> list[Offer]:

@@ -20,6 +20,7 @@ from store_manager.services.orders import barred_offers, lots
 from store_manager.services.orders.quote_terms import GivenSaving
 from store_manager.services.shop import kits, promotions, savings, shop
 from store_manager.services.shop.contenders import Budget
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -60,8 +61,12 @@ def require_codes(codes: Sequence[str], at: datetime, location: str, settings: S
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
 
 
-def find_running(asked: Asked, settings: Shop, at: datetime, location: str, promise: Promise | None) -> list[Offer]:
+def find_running(
+    asked: Asked | None, settings: Shop, at: datetime, location: str, promise: Promise | None
+) -> list[Offer]:
     """Return the offers of a time (naive UTC) and a location for any customer, with the asked codes and the quote's."""
+    if asked is None:
+        return []
     return promotions.find_running(settings, at, location, [*asked.codes, *(promise.codes if promise else ())])
 
 
@@ -76,7 +81,9 @@ def apply(
     named = [*(offering.promise.list_savings() if offering.promise else ()), *(given or ())]
     applied = _list_applied(offering, named, by_line, lines)
     marked = lots.mark(_with_savings(lines, by_line), saved)
-    return marked, replace(terms, promotions=applied, promotions_version=offering.settings.version)
+    # Without a version, a server of 1.5.0 would leave the whole savings on a line that shrinks.
+    version = offering.settings.version if offering.is_asked or not upgrades.is_finished() else None
+    return marked, replace(terms, promotions=applied, promotions_version=version)
 
 
 def _list_applied(

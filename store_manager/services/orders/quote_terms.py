@@ -84,6 +84,11 @@ class Promise:
         return self.units_by_line.total() == sum(line.quantity for line in self.quote.lines)
 
     @property
+    def has_offers(self) -> bool:
+        """Whether some quantity saves by a promotion. That holds even if a request asks for no promotions."""
+        return bool(self.offers or self.quote.savings)
+
+    @property
     def codes(self) -> list[str]:
         """The codes of its offers."""
         return [offer.promotion.code for offer in self.offers if offer.promotion.code]

@@ -41,9 +41,13 @@ class Agreement:
         promise = self.promise.without_discounts() if self.promise else None
         return Agreement(self.order, promise, self.discounts)
 
+    def has_offers(self, asked: Asked | None) -> bool:
+        """Tell whether any promotions apply: those that were `asked` for, or those of the quote."""
+        return asked is not None or (self.promise is not None and self.promise.has_offers)
+
     def find_group_prices(self, kept_lines: Sequence[OrderRow], asked: Asked | None) -> GroupPrices:
         """Return the offers for groups that these of its lines get, and further goods."""
-        if asked is None:
+        if not self.has_offers(asked):
             return group_prices.NONE
         settings = promotion_lines.settings_of(self.order)
         return group_prices.of_order(self.order, kept_lines, settings, self.promise.offers if self.promise else ())
@@ -68,8 +72,6 @@ def with_quantities(order: Order, quantities: Mapping[int, int]) -> Order:
     lines = [row.replace(quantity=quantities.get(row.line, row.quantity)) for row in order.lines]
     terms = replace(order.terms, discounts=tuple(agreement.discounts))
     groups = agreement.find_group_prices(lines, asked)
-    if asked is None:
-        return price(agreement, lines, terms, asked, groups)
     return _price_anew(agreement, lines, terms, asked, groups)
 
 
@@ -79,27 +81,30 @@ def price(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Aske
     The same units with the same codes keep their reductions, whatever rule or till has given them.
     """
     order, head = agreement.order, agreement.order.head
-    promise = agreement.promise.allot(lines) if agreement.promise else None
     keeps_savings = _has_same_codes(order, asked) and _count_units(lines) == _count_units(order.lines)
     if keeps_savings and [row.quantity for row in lines] == [row.quantity for row in order.lines]:
         terms = replace(terms, discounts=(*agreement.quoted_discounts, *terms.discounts))
         return baskets.price(lines, terms, head.currency)
-    if asked is None:
-        if order.terms.promotions_version is not None:
-            lines, terms = promotion_lines.remove(lines, terms)
-        return baskets.price_with_offers(lines, terms, head.currency, None, promise)
-    if keeps_savings:
-        asked = replace(asked, given=_share_savings(order, lines))
-    return _price_anew(agreement, lines, terms, asked, groups)
+    return _price_anew(agreement, lines, terms, asked, groups, _share_savings(order, lines) if keeps_savings else None)
 
 
-def _price_anew(agreement: Agreement, lines: list[OrderRow], terms: Terms, asked: Asked, groups: GroupPrices) -> Order:
+def _price_anew(
+    agreement: Agreement,
+    lines: list[OrderRow],
+    terms: Terms,
+    asked: Asked | None,
+    groups: GroupPrices,
+    given: Sequence[GivenSaving] | None = None,
+) -> Order:
     order, head = agreement.order, agreement.order.head
     promise = agreement.promise.allot(lines) if agreement.promise else None
+    if not agreement.has_offers(asked):
+        lines, terms = promotion_lines.remove(lines, terms)
+        return baskets.price_with_offers(lines, terms, head.currency, None, promise)
     sold = shop.name_categories(product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}))
     settings = promotion_lines.settings_of(order)
     running = promotion_lines.find_running(asked, settings, head.created_at, order.location, promise)
-    offering = Offering(settings, sold, running, groups, promise, asked.given)
+    offering = Offering(settings, sold, running, groups, promise, given, asked is not None)
     return baskets.price_with_offers(lines, terms, head.currency, offering, promise)
 
 

@@ -235,6 +235,67 @@ def test_an_order_of_another_rule_keeps_its_savings_until_its_items_change(api, 
     assert clerk(put, api, order, item(tea, 2))["total"] == "18.00"
 
 
+@needs("node")
+def test_the_till_shows_the_stored_total_of_an_order_that_has_shrunk_with_its_whole_discount(api):
+    chair = product("50.00")
+    quote = api.call("POST", "/quotes", items=[item(chair, 10)], discounts=[TENTH])
+    order = api.place(item(chair, 10), quote_id=quote["quote_id"])
+    order = put(api, order, item(chair, 5), discounts=[{"amount": "50.00", "line": 0, "reason": "Deal"}])
+    asked = [ask_till(api, customer(), {chair: units}, quote=quote, order=order) for units in (5, 4)]
+    assert [request["expected_total"] for request in asked] == ["200.00", "180.00"]
+
+
+def test_an_order_that_asks_for_no_promotions_gets_only_those_of_its_quote(api, clerk):
+    promote(api, CASE)
+    promote(api, {"kind": "each", "percent": 50, "categories": ["Tea"]})
+    red, tea = product("10.00", category="Wine"), product("8.00", category="Tea")
+    order = clerk(api.place, item(red, 12), item(tea, 1), **save(api, item(red, 12)))
+    assert (order["total"], order["apply_promotions"]) == ("104.00", False)
+    totals = [clerk(put, api, order, item(red, units), item(tea, 1))["total"] for units in (6, 1, 12)]
+    assert totals == ["62.00", "18.00", "104.00"]
+    for applies, total in ((True, "100.00"), (False, "104.00")):
+        assert clerk(put, api, order, item(red, 12), item(tea, 1), apply_promotions=applies)["total"] == total
+    paid = lifecycle.get(UUID(order["order_id"]))
+    assert repricing.with_quantities(paid, {0: 6}).head.order_total == Decimal(62)
+
+
+def test_an_order_with_the_savings_of_a_quote_is_one_with_promotions_for_a_former_server(api):
+    promote(api, CASE)
+    red = product("10.00", category="Wine")
+    with unfinished_upgrade():
+        order = api.place(item(red, 12), **save(api, item(red, 12)))
+    assert (order["total"], order["apply_promotions"]) == ("96.00", True)
+
+
+@pytest.mark.parametrize("scope", [{"line": 0}, {}])
+def test_a_note_that_splits_a_line_keeps_its_percent_and_a_clerk_adds_no_unit_to_it(api, clerk, scope):
+    tea = product("10.00")
+    order = api.place(item(tea, 3), discounts=[TENTH | scope])
+    clerk(put, api, order, item(tea, 1, note="Gift"), item(tea, 3, note="Own"), status=403)
+    split = clerk(put, api, order, item(tea, 2, note="Gift"), item(tea, 1, note="Own"))
+    assert [line["payable"] for line in split["lines"]] == ["18.00", "9.00"]
+
+
+@needs("node")
+def test_the_till_keeps_the_percent_of_a_line_that_a_note_splits(api, clerk):
+    tea = product("10.00")
+    order = api.place(item(tea, 3), discounts=[TENTH | {"line": 0}])
+    changed = clerk(
+        api.on, order, "items", "PUT", **ask_till(api, customer(), {tea: 3}, order=order, noted={tea: "Gift"})
+    )
+    assert [line["payable"] for line in changed["lines"]] == ["18.00", "9.00"]
+
+
+def ask_till(api, user_id, wanted, **more):
+    """Return the till's request, whose `expected_total` the server refuses if it gets another."""
+    known = {"products": [api.get(f"/products/{key}") for key in wanted], "customer": api.get(f"/users/{user_id}")}
+    known |= {"promotions": api.get("/promotions")["promotions"], "now": f"{clocks.now().isoformat()}Z"}
+    given = json.dumps(known | {"wanted": wanted, **more})
+    return json.loads(
+        subprocess.run(["node", SCRIPT], input=given, stdout=subprocess.PIPE, text=True, check=True).stdout
+    )
+
+
 class DrawnShop:
     """Four products, a trade customer and some promotions, which a seed chooses."""
 
@@ -272,16 +333,6 @@ class DrawnShop:
         if self.random.random() < 0.3:
             self.api.call("PATCH", f"/users/{self.user_id}", customer_group=None)
 
-    def ask_till(self, wanted, quote, order=None):
-        """Return the till's request, whose `expected_total` the server refuses if it gets another."""
-        get = self.api.get
-        known = {"products": [get(f"/products/{key}") for key in self.ids], "customer": get(f"/users/{self.user_id}")}
-        known |= {"promotions": get("/promotions")["promotions"], "now": f"{clocks.now().isoformat()}Z"}
-        given = json.dumps(known | {"quote": quote, "order": order, "wanted": wanted})
-        return json.loads(
-            subprocess.run(["node", SCRIPT], input=given, stdout=subprocess.PIPE, text=True, check=True).stdout
-        )
-
 
 @needs("node")
 @pytest.mark.parametrize("seed", range(12))
@@ -294,9 +345,12 @@ def test_an_order_that_changes_and_changes_back_costs_the_same_and_the_till_agre
         quote = api.call("POST", "/quotes", items=items, user_id=shop.user_id, discounts=discounts, **ASKED)
         first = first if seed % 2 else shop.draw_units()
     shop.move_on()
-    order = placed = api.call("POST", "/orders", user_id=shop.user_id, **shop.ask_till(first, quote))
+    request = ask_till(api, shop.user_id, first, quote=quote)
+    if seed % 4 == 3:
+        del request["apply_promotions"]
+    order = placed = api.call("POST", "/orders", user_id=shop.user_id, **request)
     if seed % 2:
         assert placed["total"] == quote["total"]
     for wanted in (shop.draw_units(), shop.draw_units(), first):
-        order = api.on(order, "items", "PUT", **shop.ask_till(wanted, quote, order))
+        order = api.on(order, "items", "PUT", **ask_till(api, shop.user_id, wanted, quote=quote, order=order))
     assert order["total"] == placed["total"]

@@ -8,7 +8,7 @@ import { kitsIn } from "./kits.js";
 import { offeringOf, savingsOfBasket, takesMore } from "./offerings.js";
 import { price } from "./pricing.js";
 import { findNextStep } from "./promotions.js";
-import { countLeft, fillQuote, isQuoted, promiseOf, quotedDiscounts, quoteFields } from "./quoted.js";
+import { countLeft, discountsOfQuote, fillQuote, isQuoted, promiseOf, quoteFields } from "./quoted.js";
 import { percentOf, rateOf } from "./shares.js";
 import { isMoney } from "./tenders.js";
 
@@ -28,8 +28,8 @@ import { isMoney } from "./tenders.js";
  * @property {number} [orderLine] Likewise: the line of the order that has its units.
  * @property {string[]} [groupOffers] Likewise: the ids of the promotions for groups that it gets.
  *
- * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string, isOfOrder?: boolean}} Discount
- *   `isOfOrder` marks one that an order had before its change.
+ * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string, isOfOrder?: boolean, isCopy?: boolean}} Discount
+ *   `isOfOrder` marks one that an order had before its change, and `isCopy` its percent on a part of a split line.
  * @typedef {{user_id: string, name: string, email?: string | null, tax_exemption?: string | null, exempt_from?: string | null, customer_group?: string | null}} Customer
  * @typedef {{code: string, amount: string}} CardLoad
  *
@@ -49,6 +49,7 @@ import { isMoney } from "./tenders.js";
  * @property {Campaign} [campaign] The promotions of its time and place, if it has any.
  * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from.
  * @property {number[]} [replacedDiscounts] The lines of that quote whose discount it does not get.
+ * @property {{amount: string, lineId: number | undefined}[]} [quotedDiscounts] Those that it has from that quote.
  *
  * @typedef {object} Basket
  * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
@@ -242,7 +243,24 @@ function asOrderKeeps(basket, { product, price: chosen }, at) {
     addUnits(units, today, note);
   }
   const lines = [...basket.lines.filter((line) => !isOfProduct(line)), ...kept];
-  return { ...basket, lines: lines.sort((one, other) => one.id - other.id) };
+  lines.sort((one, other) => one.id - other.id);
+  return { ...basket, lines, discounts: withCopies(basket.discounts, lines) };
+}
+
+/** @param {Discount[]} discounts */
+const withoutCopies = (discounts) => discounts.filter(({ isCopy }) => !isCopy);
+
+/**
+ * Return the discounts with each percent of an order's line also on the lines that a note has split off it.
+ * @param {Discount[]} discounts @param {Line[]} lines
+ * @returns {Discount[]}
+ */
+function withCopies(discounts, lines) {
+  const splitOff = lines.filter(({ id, orderLine }) => orderLine !== undefined && orderLine !== id);
+  return withoutCopies(discounts).flatMap((one) => {
+    const heirs = one.isOfOrder && one.percent ? splitOff.filter(({ orderLine }) => orderLine === one.lineId) : [];
+    return [one, ...heirs.map(({ id }) => ({ ...one, lineId: id, isCopy: true }))];
+  });
 }
 
 /**
@@ -373,16 +391,13 @@ export function priceBasket(basket, shop, at) {
     line: lineId === undefined ? undefined : lines.findIndex((line) => line.id === lineId),
   }));
   const { campaign } = order ?? shop;
-  const promise = promiseOf(basket, campaign?.promotions ?? []);
+  const promise = promiseOf(basket, (campaign ?? shop.campaign)?.promotions ?? []);
   const offering = offeringOf(basket, campaign, promise, places);
   const { offers, codes } = offering;
   const all = [...goods, ...loads];
   const savings = savingsOfBasket(basket, offering, { lines: all, discounts: given, terms, places });
   const saved = lines.map((_, index) => sum(savings.map((saving) => saving.lines[index] ?? 0n)));
-  // An order that an earlier version has read has the discounts of its quote among its own.
-  const quoted = (promise ? quotedDiscounts(promise, lines, saved, places) : []).filter(
-    ({ quoteLine }) => !order || order.replacedDiscounts?.includes(quoteLine) === false,
-  );
+  const quoted = promise ? discountsOfQuote(basket, promise, saved, places) : [];
   const priced = price(all, [...quoted, ...given], { ...terms, kept: savings });
   const ofGoods = priced.savings.filter(({ offer }) => offer?.promotion.kind !== "spend");
   const lineSavings = lines.map((_, index) => sum(ofGoods.map((saving) => saving.lines[index] ?? 0n)));
@@ -444,7 +459,9 @@ export function requestOf(basket, priced, places, withPrices = false) {
   );
   const named = [...ofQuote, ...given];
   // Without the field, an order keeps its discounts, and that needs no approval.
-  const namesDiscounts = order ? JSON.stringify(discounts) !== JSON.stringify(order.discounts ?? []) : named.length > 0;
+  const namesDiscounts = order
+    ? JSON.stringify(withoutCopies(discounts)) !== JSON.stringify(order.discounts ?? [])
+    : named.length > 0;
   return {
     items,
     ...(namesDiscounts ? { discounts: named } : {}),

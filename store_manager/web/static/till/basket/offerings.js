@@ -90,7 +90,7 @@ function split(lines, { offers, todays, isQuoted, present, promise }, sale) {
       const terms = promise?.quote.line_terms?.[quoteLine];
       const asQuoted = terms && {
         product: { ...product, category: terms.category, family: terms.family },
-        regularPrice: terms.regular_price ? toUnits(terms.regular_price, sale.places) : undefined,
+        regularPrice: terms.regular_price ? toUnits(terms.regular_price, sale.places) : line.unitPrice,
       };
       const then = { ...line, ...asQuoted, quantity: units };
       return { index, line: then, barred: notQuoted, isFurther: false };
@@ -138,9 +138,6 @@ export function savingsOfBasket(basket, offering, sale) {
     return unchanged;
   }
   const { order } = basket;
-  if (order && !order.campaign) {
-    return [];
-  }
   if (!promise && (!order || basket.lines.every((line) => takesMore(order, line)))) {
     return price(lines, discounts, { ...terms, offers }).savings;
   }

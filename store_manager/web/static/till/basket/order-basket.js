@@ -60,7 +60,7 @@ export async function readBasketOfOrder(order_id, till) {
   const order = await call("GET", "/orders/{order_id}", { path: { order_id } });
   const quote = order.quote_id ? await readQuote(order.quote_id) : undefined;
   const known = [...(quote?.promotions ?? []), ...till.promotions.all];
-  const needsGroup = order.apply_promotions && known.some((one) => one.customer_groups?.length);
+  const needsGroup = (order.apply_promotions || quote) && known.some((one) => one.customer_groups?.length);
   return basketOfOrder({ order, quote, group: needsGroup ? await readGroup(till, order.user_id) : null }, till);
 }
 
@@ -117,9 +117,9 @@ export function basketOfOrder({ order, quote, group }, till) {
     isOfOrder: true,
   }));
   const saved = sold.map(({ savings }) => sum(savings.map(({ amount }) => toUnits(amount, till.places))));
-  const { discounts, replaced } = quote
+  const { discounts, replaced, quoted } = quote
     ? recognize(quote, { lines, discounts: stored }, saved, till.places)
-    : { discounts: stored, replaced: [] };
+    : { discounts: stored, replaced: [], quoted: [] };
   const savings = (order.promotions ?? []).flatMap(({ promotion_id: promotionId, name, code }) =>
     sold.flatMap(({ line: lineId, savings: ofLine }) =>
       ofLine
@@ -151,6 +151,7 @@ export function basketOfOrder({ order, quote, group }, till) {
       campaign: order.apply_promotions ? { promotions: all, at, location: order.location } : undefined,
       quote,
       replacedDiscounts: replaced,
+      quotedDiscounts: quoted,
     },
   };
 }

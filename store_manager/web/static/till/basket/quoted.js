@@ -131,7 +131,7 @@ export function promisedSavings({ quote, shares }, offers, lineCount, places) {
  * Return each share's part of its line's discount. The percents in that follow what the offers leave now.
  * @param {QuotePromise} promise @param {Line[]} lines @param {bigint[]} saved What each line saves. @param {number} places
  */
-export const quotedDiscounts = ({ quote, shares }, lines, saved, places) =>
+const quotedDiscounts = ({ quote, shares }, lines, saved, places) =>
   shares.flatMap((share) => {
     const { index, quoteLine } = share;
     const [quoted, line] = [quote.lines[quoteLine], lines[index]];
@@ -153,21 +153,48 @@ export const quotedDiscounts = ({ quote, shares }, lines, saved, places) =>
   });
 
 /**
- * Return those discounts of an order that are not its quote's, and the quote's lines whose discount was replaced.
+ * Return those discounts of an order that are not its quote's, those that are, and the quote's lines whose discount
+ * was replaced.
  * @param {Quote} quote @param {Pick<Basket, "lines" | "discounts">} order @param {bigint[]} saved @param {number} places
  */
 export function recognize(quote, { lines, discounts }, saved, places) {
   const promise = { quote, promotions: [], shares: allotToOrder(quote, lines) };
   let others = discounts;
+  /** @type {{amount: string, lineId: number | undefined}[]} */
+  const quoted = [];
   const replaced = quotedDiscounts(promise, lines, saved, places).flatMap(({ amount, line, quoteLine }) => {
     const amounts = [amount, toUnits(quote.lines[quoteLine]?.discount ?? "0", places)];
     const own = others
       .filter(({ lineId, reason }) => lineId === lines[line]?.id && reason === quote.discount_reason)
       .find((one) => one.amount && amounts.includes(toUnits(one.amount, places)));
     others = others.filter((one) => one !== own);
-    return own ? [] : [quoteLine];
+    if (!own?.amount) {
+      return [quoteLine];
+    }
+    quoted.push({ amount: own.amount, lineId: own.lineId });
+    return [];
   });
-  return { discounts: others, replaced };
+  return { discounts: others, replaced, quoted };
+}
+
+/**
+ * Return the discounts that a basket has from its quote. An order keeps their amounts while its lines keep their units.
+ * @param {Basket} basket @param {QuotePromise} promise @param {bigint[]} saved @param {number} places
+ * @returns {{amount: bigint, line: number}[]}
+ */
+export function discountsOfQuote({ order, lines }, promise, saved, places) {
+  const isKept = (/** @type {Line} */ { id, orderLine, quantity }) =>
+    id === orderLine && order?.lines.some((one) => one.id === id && one.quantity === quantity);
+  if (order?.quotedDiscounts && lines.length === order.lines.length && lines.every(isKept)) {
+    return order.quotedDiscounts.map(({ amount, lineId }) => ({
+      amount: toUnits(amount, places),
+      line: lines.findIndex(({ id }) => id === lineId),
+    }));
+  }
+  // An order that an earlier version has read has the discounts of its quote among its own.
+  return quotedDiscounts(promise, lines, saved, places).filter(
+    ({ quoteLine }) => !order || order.replacedDiscounts?.includes(quoteLine) === false,
+  );
 }
 
 /** Return the fields by which a request uses the quote, unless nothing of it is left. @param {Basket} basket */
