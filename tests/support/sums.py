@@ -251,6 +251,8 @@ WITHOUT_TOTAL = {
     "OrderPreview.payouts": "they are after cash rounding, and `refund` is before it",
     "PeriodBooks.taxes": "no amount of the books includes taxes",
     "Promotion.steps": "they are settings",
+    "SavedQuote.line_terms": "they price other quantities",
+    "SavedQuote.promotions": "they price other quantities",
     "Shop.saved_discounts": "they are settings",
     "Spreadsheet.items": "`total` leaves out the refused rows, which `items` does not tell",
     "Spreadsheet.new_matches": "they have costs of single units",
