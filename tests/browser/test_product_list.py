@@ -276,6 +276,8 @@ def test_a_kit_says_that_a_product_has_its_barcode_and_ends_with_its_part(page, 
     page.open("/office#/promotions?status=ended")
     page.see("Hamper", "Part archived")
     page.check("kit-ended")
+    page.click("Hamper")
+    page.see("sell this kit until you replace or restore an archived product.")
 
 
 def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page, site):

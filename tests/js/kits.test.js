@@ -140,6 +140,7 @@ test("the back office adds up the parts at each location, and counts whole kits"
   const found = { products: [TEA, MUG], retired: [], stocks };
   assert.equal(costOfParts(HAMPER.parts, found, "main", 2), 2335n);
   assert.equal(countPossible(HAMPER.parts, found), 3);
+  assert.equal(countPossible(HAMPER.parts, { products: [TEA], retired: ["mug"], stocks: [stocks[0]] }), 0);
   assert.equal(problemOfKit(HAMPER, found, ["main"], 2), null);
   assert.equal(problemOfKit(HAMPER, found, ["main", "north"], 2), "cheaper");
   assert.equal(problemOfKit(HAMPER, { ...found, products: [TEA], retired: ["mug"] }, ["main"], 2), "retired");

@@ -37,6 +37,9 @@ export function costOfParts(parts, found, location, places) {
 /** Return how many kits the stock allows, or null if no part has a stock. @param {Parts} parts @param {Availability} found */
 export function countPossible(parts, found) {
   const counts = parts.flatMap(({ products: [id], count }) => {
+    if (found.retired.includes(id)) {
+      return [0];
+    }
     const stock = found.stocks.find((one) => one.product_id === id);
     return stock ? [Math.max(0, Math.floor(stock.available / count))] : [];
   });

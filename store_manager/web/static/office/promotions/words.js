@@ -20,6 +20,8 @@ export const MAX_NAMED = 3;
 
 /** By the product's id. @type {Map<string, string>} */
 export const productNames = new Map();
+/** The API does not tell the names of these products. @type {Set<string>} */
+const archivedIds = new Set();
 
 /** Read the names of these products, and draw the component again. One that can't be read stays unknown. @param {string[]} ids */
 export function useProductNames(ids) {
@@ -27,13 +29,13 @@ export function useProductNames(ids) {
   const read = (product_id) =>
     call("GET", "/products/{product_id}", { path: { product_id }, quiet: true }).then(
       (product) => productNames.set(product_id, nameOf(product)),
-      () => null,
+      (error) => error.code === "PRODUCT_NOT_FOUND" && archivedIds.add(product_id),
     );
   useLoad(() => Promise.all([...new Set(ids)].filter((id) => !productNames.has(id)).map(read)), [ids.join()]);
 }
 
 /** @param {string} id */
-export const productName = (id) => productNames.get(id) ?? t("some_product");
+export const productName = (id) => productNames.get(id) ?? t(archivedIds.has(id) ? "archived_product" : "some_product");
 
 /** @param {string[]} names @param {"conjunction" | "disjunction"} type */
 const join = (names, type = "conjunction") => new Intl.ListFormat(language, { type }).format(names);
