@@ -84,7 +84,10 @@ class _Search:
         return sum([(value - base) * units for value, base, units in by_row if value > base])
 
     def try_each_alone(self) -> None:
-        """Make sure that the best plan is no worse than any one offer, whatever is left of the budget."""
+        """Make sure that the best plan is no worse than any one offer, whatever is left of the budget.
+
+        Only a group whose parts share rows needs steps for its best pieces. Without them, it gets the simpler rule.
+        """
         most = {one: self._bound_saving_alone(one) for one in self._contenders}
         for contender in sorted(most, key=lambda one: -most[one]):
             if self._full_price - most[contender] >= sum(self.best.left):

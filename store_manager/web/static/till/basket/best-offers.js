@@ -85,7 +85,7 @@ class Search {
     return allowed;
   }
 
-  /** Make sure that the best plan is no worse than any one offer, whatever is left of the budget. */
+  /** Make sure that the best plan is no worse than any one offer. Only a group whose parts share rows needs steps for that. */
   tryEachAlone() {
     const bounds = this.#contenders.map((one) => ({ bit: one.bit, most: boundSavingAlone(one) }));
     for (const { bit, most } of bounds.sort((one, other) => compare(other.most, one.most))) {
