@@ -84,11 +84,13 @@ def price(
     currency: str,
     prices_include_tax: bool = False,
     exempt_from: Collection[str] = (),
+    in_line_order: bool = False,
 ) -> Priced:
     """Price a sale.
 
     The savings come off first. Each discount applies to what is left, and takes at most that. Each tax is rounded once
     for the sale and shared among the lines. A tax in `exempt_from` is zero, and is taken off a price that includes it.
+    The order of the lines changes no total, unless a discount places its leftover cents `in_line_order`.
 
     For one unit at 120.00, with a discount of 10 % and a tax of 20 %:
 
@@ -101,7 +103,7 @@ def price(
     zero = round_amount(ZERO, currency)
     totals = [round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency) for line in lines]
     after_savings = [total - line.saving for line, total in zip(lines, totals, strict=True)]
-    amounts, taken_off = _take_off_discounts(discounts, lines, after_savings, currency)
+    amounts, taken_off = _take_off_discounts(discounts, lines, after_savings, currency, in_line_order=in_line_order)
 
     codes = dict.fromkeys(code for line in lines for code in line.taxes)
     tax_shares = {code: _share_tax(code, lines, amounts, currency, included=prices_include_tax) for code in codes}
@@ -118,15 +120,29 @@ def price(
 
 
 def _take_off_discounts(
-    discounts: Sequence[Discount], lines: Sequence[Line], amounts: list[Decimal], currency: str
+    discounts: Sequence[Discount], lines: Sequence[Line], amounts: list[Decimal], currency: str, *, in_line_order: bool
 ) -> tuple[list[Decimal], list[Decimal]]:
     """Return what the discounts leave of each line's amount, and what each discount has taken off."""
     taken_off = []
-    for discount in discounts:
-        parts = _share_discount(discount, lines, amounts, currency)
-        amounts = [amount - part for amount, part in zip(amounts, parts, strict=True)]
-        taken_off.append(sum(parts, round_amount(ZERO, currency)))
+    for number, discount in enumerate(discounts):
+        ranked = range(len(lines)) if in_line_order else _rank(lines, amounts, discounts[number + 1 :])
+        parts = _share_discount(discount, lines, amounts, currency, ranked)
+        amounts = [amount - parts[index] for index, amount in enumerate(amounts)]
+        taken_off.append(sum(parts.values(), round_amount(ZERO, currency)))
     return amounts, taken_off
+
+
+def _rank(lines: Sequence[Line], amounts: list[Decimal], later: Sequence[Discount]) -> list[int]:
+    """Return the indexes of the lines: the dearest first, then by their tax codes, then by their `later` discounts.
+
+    Among lines that are alike in all three, it makes no difference to the total which one gets a leftover cent.
+    """
+    targets = [discount.line for discount in later]
+
+    def key(index: int) -> tuple[Decimal, str, int]:
+        return -amounts[index], ",".join(sorted(lines[index].taxes)), targets.index(index) if index in targets else -1
+
+    return sorted(range(len(lines)), key=key)
 
 
 def _apply_exemptions(taxes: dict[str, Decimal], exempt_from: Collection[str], zero: Decimal) -> dict[str, Decimal]:
@@ -134,15 +150,16 @@ def _apply_exemptions(taxes: dict[str, Decimal], exempt_from: Collection[str], z
     return {code: zero if code in exempt_from else tax for code, tax in taxes.items()}
 
 
-def _share_discount(discount: Discount, lines: Sequence[Line], amounts: list[Decimal], currency: str) -> list[Decimal]:
-    """Return what a discount takes off each line. The lines to which it applies share it by their amounts."""
+def _share_discount(
+    discount: Discount, lines: Sequence[Line], amounts: list[Decimal], currency: str, ranked: Sequence[int]
+) -> dict[int, Decimal]:
+    """Return what a discount takes off each line, by its index. Lines share it by their amounts, and ties by rank."""
     weights = [
-        amounts[index] if line.discountable and discount.line in (None, index) else ZERO
-        for index, line in enumerate(lines)
+        amounts[index] if lines[index].discountable and discount.line in (None, index) else ZERO for index in ranked
     ]
     base = sum(weights, ZERO)
     wanted = discount.amount or round_amount(Fraction(base) * Fraction(discount.percent or 0) / 100, currency)
-    return share(min(wanted, base), weights, currency)
+    return dict(zip(ranked, share(min(wanted, base), weights, currency), strict=True))
 
 
 def _share_tax(

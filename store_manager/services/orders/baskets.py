@@ -28,7 +28,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
-from store_manager.services.orders import group_prices, promotion_lines
+from store_manager.services.orders import former_cents, group_prices, promotion_lines
 from store_manager.services.orders.offerings import Offering
 from store_manager.services.shop import locations, shop, tax_parts
 from store_manager.services.system import upgrades
@@ -261,7 +261,7 @@ def build_order(
     )
     terms.discounts = tuple(basket.discounts)
     offering = find_offering(basket, lines[0], found, promotions_of)
-    return price_with_offers(lines, terms, basket.currency, offering, basket.promise)
+    return price_with_offers(lines, terms, basket.currency, offering, basket.promise, basket.expected_total)
 
 
 def find_offering(
@@ -381,7 +381,12 @@ def _build_card_line(order_id: UUID, number: int, load: CardLoad, *, allows_unkn
 
 
 def price_with_offers(
-    lines: Sequence[OrderRow], terms: Terms, currency: str, offering: Offering | None, promise: Promise | None
+    lines: Sequence[OrderRow],
+    terms: Terms,
+    currency: str,
+    offering: Offering | None,
+    promise: Promise | None,
+    charged: Decimal | None = None,
 ) -> Order:
     """Return the order of these lines. This is the one pricing step: offers, a quote's discounts, others, and taxes.
 
@@ -391,22 +396,29 @@ def price_with_offers(
         lines, terms = promotion_lines.apply(offering, lines, terms, currency, price)
     if promise:
         terms = replace(terms, discounts=(*promise.list_discounts(lines), *terms.discounts))
-    return price(lines, terms, currency)
+    return price(lines, terms, currency, charged)
 
 
-def price(lines: Sequence[OrderRow], terms: Terms, currency: str) -> Order:
-    """Return the order of these lines on these terms, with every amount but the savings computed again."""
+def price(lines: Sequence[OrderRow], terms: Terms, currency: str, charged: Decimal | None = None) -> Order:
+    """Return the order of these lines on these terms, with every amount but the savings computed again.
+
+    `charged` is the total that the caller expects. It can decide only where a discount's leftover cents go.
+    """
     if not terms.discounts and not any(row.pricing for row in lines):  # spares a shop without taxes the fractions
         rows = [row.replace(total=line_total(row.unit_price, row.quantity)) for row in lines]
         total = sum((row.total for row in rows), ZERO)
     else:
-        priced = pricing.price(
+        compute = partial(
+            pricing.price,
             [_to_price(row, terms) for row in lines],
             [pricing.Discount(one.percent, one.amount, one.line) for one in terms.discounts],
             currency=currency,
             prices_include_tax=terms.prices_include_tax,
             exempt_from=terms.exempt_from,
         )
+        priced = compute()
+        if len(lines) > 1 and any(one.line is None for one in terms.discounts):
+            priced = former_cents.choose(priced, compute(in_line_order=True), lines, charged)
         rows, total = list(map(_with_amounts, lines, priced.lines, strict=True)), priced.total
         taken = zip(terms.discounts, priced.discounts, strict=True)
         terms = replace(terms, discounts=tuple(replace(one, applied=amount) for one, amount in taken))

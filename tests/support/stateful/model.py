@@ -359,15 +359,22 @@ class Shop:
         order.savings, order.taken = find_savings(order.promotions, order.lines, amounts, weighed)
         order.pieces = list_pieces(order, weighed)
         amounts = [amount - sum(parts) for amount, *parts in zip(amounts, *order.savings.values(), strict=True)]
-        for discount in order.discounts:
+        rates = [self.products[line.product_id].rates if line.product_id else {} for line in order.lines]
+        for number, discount in enumerate(order.discounts):
             bases = [
                 amounts[index] if line.product_id and discount.get("line", index) == index else 0
                 for index, line in enumerate(order.lines)
             ]
             off = cents(discount.get("amount", 0)) + rounded(Fraction(sum(bases) * discount.get("percent", 0), 100))
             require(off <= sum(bases) or not is_new, INVALID)
-            amounts = [left - part for left, part in zip(amounts, spread(min(off, sum(bases)), bases), strict=True)]
-        rates = [self.products[line.product_id].rates if line.product_id else {} for line in order.lines]
+            later = [one.get("line") for one in order.discounts[number + 1 :]]
+            claims = sorted(
+                (-amount, sorted(rates[index]), later.index(index) if index in later else -1, index)
+                for index, amount in enumerate(amounts)
+            )
+            ranked = [index for *_, index in claims]
+            parts = spread(min(off, sum(bases)), [bases[index] for index in ranked])
+            amounts = [left - parts[ranked.index(index)] for index, left in enumerate(amounts)]
         for line, amount in zip(order.lines, amounts, strict=True):
             line.payable, line.taxes = amount, Counter()
         for code in set().union(*rates):

@@ -73,8 +73,28 @@ def price_on_server(sale):
     return json.loads(json.dumps(result, default=lambda value: int(value * 100)))
 
 
+def draw_sale_with_ties(rng):
+    """Return a sale whose lines often have an equal claim to the leftover cent of a discount."""
+    sale = draw_sale(rng)
+    for line in sale["lines"]:
+        line.update(quantity=1, unitPrice=rng.choice([105, 105, 315]), pricePer=1, packUnits=1)
+    return sale
+
+
+def reverse_lines(sale):
+    last = len(sale["lines"]) - 1
+    discounts = [one | {"line": last - one["line"]} if "line" in one else one for one in sale["discounts"]]
+    return sale | {"lines": sale["lines"][::-1], "discounts": discounts}
+
+
+def test_the_order_of_the_lines_changes_no_total():
+    for seed in range(1000):
+        sale = draw_sale_with_ties(random.Random(seed))
+        assert price_on_server(sale)["total"] == price_on_server(reverse_lines(sale))["total"], seed
+
+
 def test_the_till_and_the_server_agree_on_random_sales():
-    sales = [draw_sale(random.Random(seed)) for seed in range(1000)]
+    sales = [draw(random.Random(seed)) for draw in (draw_sale, draw_sale_with_ties) for seed in range(1000)]
     done = subprocess.run(["node", SCRIPT], input=json.dumps(sales), capture_output=True, text=True, check=True)
     for seed, (sale, at_till) in enumerate(zip(sales, json.loads(done.stdout), strict=True)):
         assert at_till == price_on_server(sale), seed

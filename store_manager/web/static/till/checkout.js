@@ -155,11 +155,13 @@ async function store(till, sale, body, headers) {
 
 /**
  * Tell whether a server of 1.5.0 has refused a total that is right. That server gives an item the first promotion that
- * fits, so it would refuse the total again and again. Its refusal names no `savings`.
+ * fits, and a discount's leftover cent to the first line. So it would refuse the total again and again.
+ * Its refusal names no `savings`.
  * @param {Till} till @param {Sale} sale @param {Refused} refusal
  */
 async function isRefusedByFormerRule(till, { slip }, { code, problem }) {
-  if (code !== "TOTAL_CHANGED" || problem.savings !== undefined || !till.cart.priced.asked) {
+  const isReduced = till.cart.priced.asked || till.cart.basket.discounts.length > 0;
+  if (code !== "TOTAL_CHANGED" || problem.savings !== undefined || !isReduced) {
     return false;
   }
   await refresh(till);

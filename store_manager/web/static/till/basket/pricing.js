@@ -1,6 +1,7 @@
 // The arithmetic of a sale, in minor units. It is the same as in `services/money/pricing.py`; a test compares the two.
 
 import { min, sum } from "../../shared/amounts.js";
+import { compare } from "./contenders.js";
 import { savingsOf } from "./promotions.js";
 import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
 
@@ -78,6 +79,24 @@ function addSaving(savings, added) {
 }
 
 /**
+ * Return the rows in the order in which they win a tie for a leftover cent, so that their own order changes no total.
+ * @param {{line: Line, amount: bigint}[]} rows
+ * @param {Discount[]} later
+ */
+function rank(rows, later) {
+  const ranked = rows.map((row, index) => ({
+    row,
+    index,
+    taxes: String(Object.keys(row.line.taxes).sort()),
+    next: later.findIndex(({ line }) => line === index),
+  }));
+  return ranked.sort(
+    (one, other) =>
+      compare(other.row.amount, one.row.amount) || compare(one.taxes, other.taxes) || one.next - other.next,
+  );
+}
+
+/**
  * @param {import("./promotions.js").Saving[]} savings
  * @param {Line[]} lines
  * @param {Discount[]} discounts
@@ -90,8 +109,9 @@ function priceWith(savings, lines, discounts, { pricesIncludeTax, exemptFrom }) 
     const amount = total - sum(savings.map((saving) => saving.lines[index] ?? 0n));
     return { line, total, amount, included: 0n, taxes: /** @type {Record<string, bigint>} */ ({}) };
   });
-  const taken = discounts.map((discount) => {
-    const weights = rows.map(({ line, amount }, index) =>
+  const taken = discounts.map((discount, number) => {
+    const ranked = rank(rows, discounts.slice(number + 1));
+    const weights = ranked.map(({ row: { line, amount }, index }) =>
       line.isDiscountable !== false && (discount.line ?? index) === index ? amount : 0n,
     );
     const base = sum(weights);
@@ -99,8 +119,8 @@ function priceWith(savings, lines, discounts, { pricesIncludeTax, exemptFrom }) 
       min(discount.amount || divide(base * rateOf(discount.percent), HUNDRED_PERCENT), base),
       weights,
     );
-    for (const [index, row] of rows.entries()) {
-      row.amount -= parts[index] ?? 0n;
+    for (const [place, { row }] of ranked.entries()) {
+      row.amount -= parts[place] ?? 0n;
     }
     return sum(parts);
   });
