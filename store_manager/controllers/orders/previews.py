@@ -69,6 +69,11 @@ RETURN_PREVIEW = Input(
     },
     example=inputs.BASKET_EXAMPLE,
 )
+SWAP_ITEM = Input(
+    "SwapPreviewItem",
+    {name: field for name, field in inputs.NEW_ITEM.model.items() if name != "note"},
+    example=inputs.ITEM_EXAMPLE,
+)
 CANCELLATION_PREVIEW = Input(
     "OrderCancellationPreview",
     {
@@ -79,6 +84,9 @@ CANCELLATION_PREVIEW = Input(
         "fee": FEE,
         "swap_total": MoneyField(
             description="For a swap: what the new goods cost", limits={"minimum": 0}, example="29.99"
+        ),
+        "swap_items": inputs.items_field(
+            SWAP_ITEM, "With `swap_total`: the new goods. They count for the offers of the rest", required=False
         ),
         **_METHOD,
     },
@@ -137,8 +145,12 @@ class CancellationPreview(StoreResource):
         if "swap_total" in body:
             if "fee" in body:
                 raise field_error("fee", "can't be combined with `swap_total`: add the fee to the new goods")
-            swap = previews.of_swap(order_id, cancelled, body["swap_total"], ways, undeliverable=undeliverable)
+            items, total = body.get("swap_items"), body["swap_total"]
+            goods = inputs.read_basket({"items": items}, checks_rights=False) if items else None
+            swap = previews.of_swap(order_id, cancelled, total, ways, undeliverable=undeliverable, goods=goods)
             return answer(PREVIEW, swap)
+        if "swap_items" in body:
+            raise field_error("swap_total", "is required with `swap_items`")
         if fee := read_fee(body):
             return answer(PREVIEW, previews.of_fee(order_id, fee, ways))
         return answer(PREVIEW, previews.of_cancellation(order_id, cancelled, ways, undeliverable=undeliverable))

@@ -14,6 +14,7 @@ Six bottles of 10.00 cost 48.00, with 20 % off from six:
 
 The customer loses only what this cancellation takes. A saving that the order's terms did not give before it stays: one
 that the shop has waived, that an older version has computed, or whose promotion a restore has lost.
+In a swap, the new goods count for the offers of the rest. So a bottle of another wine keeps the step.
 """
 
 from __future__ import annotations
@@ -43,14 +44,22 @@ class Cancellation(NamedTuple):
     repriced: Order | None = None
 
 
-def plan(order: Order, chosen: Sequence[refunds.Units], *, undeliverable: bool | None = None) -> Cancellation:
-    """Return the cancellation of these units. `undeliverable` is that of `is_undeliverable`."""
+def plan(
+    order: Order, chosen: Sequence[refunds.Units], *, undeliverable: bool | None = None, instead: Order | None = None
+) -> Cancellation:
+    """Return the cancellation of these units. A swap orders other goods `instead`.
+
+    `undeliverable` is that of `is_undeliverable`.
+    """
     in_full = refunds.for_units(order, chosen)
     kept = refunds.count_kept(order, chosen)
     if not (any(kept.values()) and _may_lose_savings(order)):
         return Cancellation(chosen, in_full)
     alone, costs = repricing.with_quantities(order, kept), refunds.find_costs(order, kept)
-    loss = _find_loss(order, chosen, _sum_payable(alone, kept) - sum(costs.values()))
+    worth = _sum_payable(alone, kept)
+    if instead:
+        worth = min(worth, _price_beside(order, kept, instead))
+    loss = _find_loss(order, chosen, worth - sum(costs.values()))
     if not loss:
         return Cancellation(chosen, in_full)
     amount = min(loss, sum((item.refund for item in in_full), ZERO))
@@ -81,6 +90,15 @@ def _may_lose_savings(order: Order) -> bool:
 
 def _sum_payable(priced: Order, lines: Mapping[int, int]) -> Decimal:
     return sum((line.payable for line in priced.present_lines if line.row.line in lines), ZERO)
+
+
+def _price_beside(order: Order, kept: Mapping[int, int], new_order: Order) -> Decimal:
+    """Return what the kept units add to the price of the new goods, if both are in one basket."""
+    nothing = {row.line: 0 for row in order.lines}
+    together = repricing.with_quantities(order, nothing | dict(kept), new_order)
+    apart = repricing.with_quantities(order, nothing, new_order)
+    added: Decimal = together.head.order_total - apart.head.order_total
+    return added
 
 
 def _find_uncollected(order: Order) -> Decimal:

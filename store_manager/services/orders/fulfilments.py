@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -47,8 +47,16 @@ if TYPE_CHECKING:
     from store_manager.services.orders.payment_entries import Stamp, Tender
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-type SwapPreparer = "Callable[[Order, Cancellation, Stamp], list[Tender]]"
-"""Prepares the order that replaces some units, and returns the ways by which their refund pays for it. Idempotent."""
+
+class Replacement(NamedTuple):
+    """The new order of a swap. `read` returns it, given the old order.
+
+    `prepare` gets the new and the old order, and returns the ways by which the refund pays for the new. Idempotent.
+    """
+
+    read: Callable[[Order], Order]
+    prepare: Callable[[Order, Order, Cancellation, Stamp], list[Tender]]
+
 
 MAX_HANDOVERS = 100
 """How many partial fulfilments, cancellations and returns one order can have, because each reader gets them all."""
@@ -143,7 +151,7 @@ def give_up(
     items: Sequence[ReturnedItem],
     *,
     refund_methods: Sequence[Tender] = (),
-    prepare_swap: SwapPreparer | None = None,
+    swap: Replacement | None = None,
     undeliverable: bool | None = None,
     till: str | None = None,
     version: int | None = None,
@@ -152,14 +160,16 @@ def give_up(
     """Release and refund units that were not handed over; without `items`, all of them. Raises as `return_items`.
 
     If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over.
-    `refund_methods` get what the ways of `prepare_swap` leave. `undeliverable` is that of `cancellations.plan`.
+    `refund_methods` get what the ways of a `swap` leave. `undeliverable` is that of `cancellations.plan`.
     """
 
     def step(order: Order) -> Order | None:
         chosen = choose_cancelled(order, items)
-        planned = cancellations.plan(order, chosen, undeliverable=undeliverable)
+        new_order = swap.read(order) if swap else None
+        planned = cancellations.plan(order, chosen, undeliverable=undeliverable, instead=new_order)
         stamp = make_stamp(till, key)
-        ways = [*(prepare_swap(order, planned, stamp) if prepare_swap else ()), *refund_methods]
+        for_goods = swap.prepare(new_order, order, planned, stamp) if swap and new_order else []
+        ways = [*for_goods, *refund_methods]
         if cancels_whole(order, chosen):
             return lifecycle.end(order, OrderStatus.CANCELLED, stamp, ways)
         is_last = _leaves_nothing(order, chosen)

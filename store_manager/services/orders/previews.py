@@ -14,6 +14,7 @@ from store_manager.models.order_money import EntryKind, Link, Purpose
 from store_manager.money import ZERO
 from store_manager.services.money import loyalty, methods
 from store_manager.services.orders import (
+    baskets,
     cancellation_fees,
     cancellations,
     excess_deposits,
@@ -98,11 +99,15 @@ def of_swap(
     refund_methods: Sequence[Tender],
     *,
     undeliverable: bool | None,
+    goods: baskets.Basket | None,
 ) -> Preview:
-    """Preview `swap_requests.swap` for new goods of this total."""
+    """Preview `swap_requests.swap` for new goods of this total. Only named `goods` count for the offers of the rest."""
     order = _read(order_id, swaps.require_paid)
     stamp = _stamp()
-    planned = cancellations.plan(order, fulfilments.choose_cancelled(order, cancelled), undeliverable=undeliverable)
+    chosen = fulfilments.choose_cancelled(order, cancelled)
+    with exchanges.naming_items("swap_items"):
+        instead = baskets.quote(replace(goods, location=order.location)) if goods else None
+    planned = cancellations.plan(order, chosen, undeliverable=undeliverable, instead=instead)
     to_new_order = Link(Purpose.SWAP, uuid4())
     credit, for_goods = exchanges.plan_credit(order, planned.items, total, stamp, to_new_order, order.head.user_id)
     entries = fulfilments.plan_giving_up(order, planned, stamp, [*for_goods, *refund_methods])

@@ -62,16 +62,19 @@ def read_agreement(order: Order) -> Agreement:
     return Agreement(order, *promise.recognize(order.lines, order.terms.discounts))
 
 
-def with_quantities(order: Order, quantities: Mapping[int, int]) -> Order:
+def with_quantities(order: Order, quantities: Mapping[int, int], further: Order | None = None) -> Order:
     """Return what an order would be with these units, by the number of their line. Nothing is written.
 
     A quantity counts as `OrderRow.quantity` does. A line that is not named keeps its units.
-    Its savings are computed anew, even for the same units.
+    Its savings are computed anew, even for the same units. The lines of a `further` order follow its own.
     """
     agreement, asked = read_agreement(order), promotion_lines.asked_by(order)
     lines = [row.replace(quantity=quantities.get(row.line, row.quantity)) for row in order.lines]
     terms = replace(order.terms, discounts=tuple(agreement.discounts))
     groups = agreement.find_group_prices(lines, asked)
+    if further:
+        lines += [row.replace(line=len(order.lines) + row.line) for row in further.lines]
+        terms = replace(terms, rates=further.terms.rates | terms.rates)
     return _price_anew(agreement, lines, terms, asked, groups)
 
 

@@ -104,7 +104,7 @@ def _draft(old_order: Order, wish: Wish, version: int | None, order_id: UUID, at
     draft = baskets.draft(_take_over_details(wish.basket, old_order), order_id, at)
     new_order = draft.order.replace(old_order_id=head.order_id, old_version=head.version)
     stamp = fulfilments.make_stamp(wish.till, None)
-    planned = cancellations.plan(old_order, chosen, undeliverable=wish.undeliverable)
+    planned = cancellations.plan(old_order, chosen, undeliverable=wish.undeliverable, instead=new_order)
     ways = [*swaps.plan_ways(new_order, old_order, planned, stamp), *wish.refund_methods]
     fulfilments.plan_giving_up(old_order, planned, stamp, ways)
     if freed := swaps.count_freed(chosen, new_order):
@@ -150,7 +150,7 @@ def _cancel(wish: Wish, key: IdempotencyKey, new_order: Order, old_order: Order)
         old_order.head.order_id,
         wish.cancelled,
         refund_methods=wish.refund_methods,
-        prepare_swap=partial(swaps.plan_ways, new_order),
+        swap=fulfilments.Replacement(lambda _: new_order, swaps.plan_ways),
         undeliverable=wish.undeliverable,
         till=wish.till,
         version=new_order.head.old_version,

@@ -32,22 +32,24 @@ if TYPE_CHECKING:
     from store_manager.services.orders.payment_entries import Stamp, Tender
 
 
-def towards(new_order_id: UUID, expected_due: Decimal | None = None) -> fulfilments.SwapPreparer:
+def towards(new_order_id: UUID, expected_due: Decimal | None = None) -> fulfilments.Replacement:
     """Return the step by which a cancellation first refunds what a new order has due, in ways that can pay it.
 
     It raises `OrderStateConflict`, `ReferenceInvalid`, `RequestInvalid`, `TotalChanged` and `OperationNotAllowed`.
     """
-    return partial(_prepare, new_order_id, expected_due)
+    return fulfilments.Replacement(partial(_read_new_order, new_order_id, expected_due), _prepare)
 
 
-def _prepare(
-    new_order_id: UUID, expected_due: Decimal | None, order: Order, planned: Cancellation, stamp: Stamp
-) -> list[Tender]:
+def _read_new_order(new_order_id: UUID, expected_due: Decimal | None, order: Order) -> Order:
     require_paid(order)
     new_order = _get_payable(new_order_id, order)
     if expected_due not in (None, new_order.due):
         message = f"The new order has {new_order.due} due, not {expected_due}; nothing was cancelled."
         raise TotalChanged(message, total=str(new_order.head.order_total))
+    return new_order
+
+
+def _prepare(new_order: Order, order: Order, planned: Cancellation, stamp: Stamp) -> list[Tender]:
     ways = plan_ways(new_order, order, planned, stamp)
     _pass_on_promises(order, planned.chosen, new_order, stamp.at)
     return ways

@@ -173,6 +173,30 @@ def test_a_swap_carries_over_only_what_the_rest_leaves(api):
     assert cancel(api, order, one(wine)) == "10.00"
 
 
+@pytest.mark.parametrize("in_one_request", [True, False])
+@pytest.mark.parametrize(("promote", "count", "due"), [(three_for_two, 3, "4.00"), (a_fifth_off, 6, "2.40")])
+def test_the_rest_keeps_an_offer_that_the_new_goods_of_a_swap_reach_again(api, promote, count, due, in_one_request):
+    shirts = sale_items.new_item("12.00", count, on_hand=10)
+    promote(api, shirts)
+    order, item = paid_order(api, shirts), one(shirts)
+    preview = api.on(order, "cancellations/preview", items=[item], swap_total="12.00", swap_items=[item])
+    assert pick(preview, "due lost_saving") == (due, None)
+    if in_one_request:
+        assert api.on(order, "swaps", cancelled=[item], items=[item])["new_order"]["due"] == due
+    else:
+        new_order = api.post("/orders", {"items": [item]})
+        old_order = api.on(order, "cancellations", items=[item], swap_to=new_order["order_id"])
+        assert Decimal(old_order["refunded"]) == Decimal("12.00") - Decimal(due)
+
+
+@with_taxes
+def test_the_new_goods_of_a_swap_may_have_a_tax_that_the_order_lacks(api):
+    bread, shirt = sale_items.new_item("10.00", 3, tax_class="zero"), sale_items.new_item("20.00")
+    three_for_two(api, bread)
+    done = api.on(paid_order(api, bread), "swaps", cancelled=[one(bread)], items=[shirt])
+    assert done["new_order"]["paid"] == "0.00"
+
+
 @pytest.mark.parametrize(("undeliverable", "due"), [(False, "20.00"), (True, "12.00")])
 def test_a_swap_of_a_unit_that_refunds_nothing_leaves_all_due_unless_the_shop_cannot_deliver(api, undeliverable, due):
     wine, juice = new_item("10.00", 6), new_item("20.00")
@@ -189,7 +213,7 @@ def test_only_a_role_that_may_cancel_units_says_in_a_swap_that_the_shop_cannot_d
     monkeypatch.setattr(access, "may", lambda operation: operation != "give_up_items")
     swap = {"cancelled": [one(wine)], "items": [one(wine)]}
     assert "lacks give_up_items" in api.on(order, "swaps", **swap, undeliverable=True, status=403)["detail"]
-    assert api.on(order, "swaps", **swap)["new_order"]["due"] == "10.00"
+    assert api.on(order, "swaps", **swap)["new_order"]["due"] == "2.00"
 
 
 def test_until_the_upgrade_is_finished_each_unit_refunds_an_equal_share(api):

@@ -48,6 +48,22 @@ def undeliverable(operation, shop):
     return Call(f"{url}/{path[operation]}", body, {"undeliverable": True})
 
 
+@case("preview_cancellation")
+def goods_of_a_swap(shop):
+    shirt, other = shop.product(9), shop.product(9)
+    promote(shop, kind="group", parts=[{"count": 3, "products": [shirt]}], percent=100, discounted=1)
+    item = {"product_id": shirt, "quantity": 2}
+    order = shop.send("POST", "/orders", {"items": [item | {"quantity": 3}], "apply_promotions": True})
+    shop.send("POST", f"/orders/{order['order_id']}/payment", {"method": "CARD"})
+    url, body = f"/orders/{order['order_id']}/cancellations/preview", {"items": [item], "swap_total": 50}
+    vary = {"swap_items.product_id": other, "swap_items.quantity": 1, "swap_items.unit_price": 1}
+    by_sku = [{"sku": f"{shop.word}-1", "quantity": 2}]
+    return [
+        Call(url, body | {"swap_items": [dict(item)]}, vary | {"swap_items.unit": Refused("g", "REQUEST_INVALID")}),
+        Call(url, body | {"swap_items": by_sku}, {"swap_items.sku": f"{shop.word}-2"}),
+    ]
+
+
 @case("preview_change")
 def change(shop):
     url, body = shrink(shop)

@@ -50,7 +50,8 @@ export function Swap({ till, order, onEnd }) {
   const cancelled = chosen.map(namedLine);
   const method = form.values.method || undefined;
   const { undeliverable } = form.values;
-  const asked = { items: cancelled, swap_total: cart.total, method, undeliverable };
+  const swap_items = cart.isEmpty ? undefined : cart.request().items.map((item) => ({ ...item, note: undefined }));
+  const asked = { items: cancelled, swap_total: cart.total, swap_items, method, undeliverable };
   const preview = usePreview(order, "cancellations", chosen.length > 0 ? asked : null);
   const { refund = "0", due = "0" } = preview.figures ?? {};
 
