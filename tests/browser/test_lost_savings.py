@@ -39,3 +39,20 @@ def test_the_till_asks_whether_the_shop_can_deliver_only_if_the_rest_would_lose_
     page.click("History")
     page.see("Items cancelled for $17.25 · The shop can")
     page.screenshot("history-of-waived-saving")
+
+
+def test_the_till_keeps_no_saving_from_a_swap_for_goods_of_the_same_offer(page, site, seller):
+    red, white = site.product(price="10.00"), site.product(price="10.00")
+    products, steps = [red["product_id"], white["product_id"]], [{"from": 6, "percent": 25}]
+    site.post("/promotions", {"name": "Case", "kind": "tiers", "products": products, "steps": steps})
+    order = seller.place(red, 6, {"method": "CARD"}, apply_promotions=True)
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Swap")
+    page.fill(red["name"], "1")
+    page.field("Scan the new items").click()
+    scan(page, white["barcode"])
+    page.see("To pay: $2.8")
+    page.see_no(QUESTION)
+    page.click("Save the swap")
+    page.see("The swap is recorded.")
+    assert seller.read(order)["returns"][0]["lost_saving"] is None
