@@ -358,6 +358,9 @@ def _find_contradictions(promotion: Promotion) -> Iterator[FieldError]:
     if kind == TIERS:
         yield from _find_misplaced(kind, given, {"steps"}, {"steps", "customer_groups", *_GOODS})
         return
+    if kind == EACH and "price" in given:
+        yield FieldError("price", f"does not go with the kind {EACH}: a unit price needs `{TIERS}` with a step from 1")
+        return
     by_percent, by_money = _FORMS[kind]
     [money] = by_money - by_percent
     if ("percent" in given) == (money in given):

@@ -70,6 +70,7 @@ def test_tiers_that_contradict_themselves_are_refused_with_the_cause(api, monkey
         ("amount", "does not go with", {"amount": 1}),
         ("steps", "use the kind tiers", {"kind": "each", "percent": 10}),
         ("customer_groups", "use the kind tiers", {"kind": "each", "percent": 10, "steps": []}),
+        ("price", "a unit price needs `tiers` with a step from 1", {"kind": "each", "price": 8, "steps": []}),
         ("steps[0].percent", "but not both", {"steps": [{"from": 6}]}),
         ("steps[0].percent", "but not both", {"steps": [tenth | eight]}),
         ("steps[0].percent", "more than 0", {"steps": [tenth | {"percent": 0}]}),
