@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from decimal import Decimal
 from enum import StrEnum
-from fractions import Fraction
 from itertools import repeat
 from typing import TYPE_CHECKING, Any
 
@@ -17,8 +16,8 @@ from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import read_pricing
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import OrderStatus
-from store_manager.money import round_amount
-from store_manager.services.indexes import periods, sold_lines
+from store_manager.money import ZERO
+from store_manager.services.indexes import kept_savings, periods, sold_lines
 from store_manager.services.indexes.sold_lines import MAX_JSON_NUMBER, SoldLine
 from store_manager.services.text import actor_names, normalization
 
@@ -170,6 +169,7 @@ def _total_lines(order: Order, quarter_hour: int, clerk: str) -> tuple[Totals, T
     lines: Totals = {}
     pieces = 0
     taxes_refunded, not_restocked = _sum_returns(order)
+    savings = kept_savings.find(order)
     for line in order.present_lines:
         if line.pricing.card_id:
             continue
@@ -195,8 +195,7 @@ def _total_lines(order: Order, quarter_hour: int, clerk: str) -> tuple[Totals, T
         if not has_any_figure:
             continue
         add(products, {row.product_id.hex: sold})
-        if line.pricing.savings:
-            add(promotions, _total_savings(order, line, sold.units, sold.revenue))
+        add(promotions, _total_savings(order, line, sold, savings.get(row.line, {})))
         if line.pricing.unit:  # weighed or measured: one piece, or minus one for a return
             pieces += max(-1, min(sold.units, 1))
         else:
@@ -253,17 +252,16 @@ def name_clerk(order: Order) -> tuple[str, str | None]:
     return normalization.normalize_code(name or "").encode().hex(), name
 
 
-def _total_savings(order: Order, line: OrderLine, units: int, amount: int) -> Totals:
-    """Return what a line adds to its promotions. `units` were kept; the others take their share of a saving along."""
+def _total_savings(order: Order, line: OrderLine, sold: Sold, kept: kept_savings.Savings) -> Totals:
+    """Return what a line adds to its promotions. `kept` is what they have saved on the units that are still `sold`."""
     totals = {}
-    sold = line.row.quantity
     for promotion in order.terms.promotions:
-        saving = line.pricing.savings.get(str(promotion.promotion_id))
-        if saving and (units or amount):
-            kept_saving = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
-            pieces = min(units, 1) if line.pricing.unit else units
-            label = [promotion.name]
-            totals[promotion.promotion_id.hex] = Sold(1, pieces, amount, label, saving=_to_number(kept_saving))
+        key = str(promotion.promotion_id)
+        has_saved = line.pricing.savings.get(key) or kept.get(key)
+        if has_saved and (sold.units or sold.revenue):
+            pieces = min(sold.units, 1) if line.pricing.unit else sold.units
+            saving = _to_number(kept.get(key, ZERO))
+            totals[promotion.promotion_id.hex] = Sold(1, pieces, sold.revenue, [promotion.name], saving=saving)
     return totals
 
 

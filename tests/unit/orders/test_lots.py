@@ -18,6 +18,7 @@ from store_manager.models.order_money import Discount, sum_taxes
 from store_manager.models.orders import OrderStatus
 from store_manager.models.products import Product
 from store_manager.models.shop import Promotion, PromotionPart, PromotionStep
+from store_manager.services.indexes.sales_totals import Dimension, to_money, total_order
 from store_manager.services.orders import baskets, cancellations, fulfilments, payment_entries, refunds, repricing
 from store_manager.services.orders.promotion_lines import Asked
 from store_manager.services.shop import presets, shop
@@ -38,6 +39,8 @@ ANY_THREE = group((3, A, B, C), percent=Decimal(100), discounted=1)
 THREE_FOR_25 = group((3, A), price=Decimal(25))
 THREE_FOR_15 = group((3, A), price=Decimal(15))
 CASE = {"kind": "tiers", "products": [B, C], "steps": [PromotionStep(pieces=4, percent=Decimal(20))]}
+STEPS = [PromotionStep(pieces=6, percent=Decimal(10)), PromotionStep(pieces=12, percent=Decimal(25))]
+TWO_STEPS = {"kind": "tiers", "products": [A], "steps": STEPS}
 SPEND = {"kind": "spend", "minimum": Decimal(90), "amount": Decimal("7.77")}
 
 
@@ -133,6 +136,55 @@ def test_what_was_kept_on_a_cancelled_line_comes_back_with_the_goods_that_lost_t
     assert [(item.line, item.quantity) for item in take_back(order, {B: 2}).returns[-1].items] == [(1, 2), (2, 0)]
 
 
+def list_costs(order):
+    """Return what the sums of sales count as the cost of each promotion."""
+    totals = total_order(order, order.head.created_at)[Dimension.PROMOTION]
+    return [f"{to_money(totals[key].saving):.2f}" for key in sorted(totals)]
+
+
+@pytest.mark.parametrize("prices_include_tax", [False, True])
+@pytest.mark.parametrize(
+    "discounts", [(), [Discount("Dent", percent=Decimal(10))], [Discount("Dent", amount=Decimal(3))]]
+)
+@pytest.mark.parametrize(
+    ("offer", "sold", "cancelled", "cost"),
+    [
+        (THREE_FOR_TWO, {A: 3}, {A: 1}, "0.00"),
+        (THREE_FOR_TWO, {A: 6}, {A: 2}, "10.00"),
+        (THREE_FOR_TWO, {A: 4}, {A: 1}, "10.00"),
+        (TWO_STEPS, {A: 12}, {A: 6}, "6.00"),
+        (CASE, {B: 4}, {B: 1}, "0.00"),
+        (SPEND, {A: 5, B: 3}, {A: 1}, "7.06"),  # the rest loses nothing, and the refund was 0.71 below the price
+        (KIT, {A: 4, B: 2}, {B: 1}, "10.00"),
+    ],
+)
+def test_a_promotion_costs_what_the_rest_of_a_cancellation_saves(
+    paid_order, offer, sold, cancelled, cost, discounts, prices_include_tax
+):
+    settings = Shop.from_json(presets.expand({"preset": "quebec", "prices_include_tax": prices_include_tax}, "CAD"))
+    order = cancel(paid_order([offer], sold, settings, discounts), cancelled)
+    assert list_costs(order) == [cost]
+
+
+def test_a_promotion_costs_what_the_shop_has_waived_or_could_not_collect(paid_order):
+    order = paid_order([TWO_STEPS], {A: 12})
+    assert list_costs(cancel(order, {A: 6}, undeliverable=True)) == ["15.00"]
+    assert list_costs(cancel(order, {A: 1})) == ["20.00"]  # 11 units for the 90.00 that were paid
+
+
+def test_returned_units_take_the_saving_of_their_lot_along(paid_order):
+    sale = hand_over(paid_order([KIT], {A: 7, B: 1}))
+    assert list_costs(take_back(sale, {A: 5})) == ["10.00"]
+    assert list_costs(take_back(sale, {A: 2, B: 1})) == ["0.00"]
+    rest = hand_over(cancel(paid_order([TWO_STEPS], {A: 12}), {A: 6}))
+    assert list_costs(take_back(rest, {A: 2})) == ["4.00"]
+
+
+def test_units_of_one_price_take_equal_shares_along_as_in_the_sums_of_earlier_versions(paid_order):
+    sale = hand_over(paid_order([THREE_FOR_TWO], {A: 3}))
+    assert list_costs(take_back(sale, {A: 1})) == ["6.67"]
+
+
 def draw_some(dice, left):
     keys = dice.sample(list(left), dice.randint(1, len(left)))
     return Counter({key: dice.randint(1, min(left[key], dice.choice([1, 9]))) for key in keys})
@@ -154,11 +206,15 @@ def test_any_steps_leave_the_rest_at_its_own_price_and_end_at_all_that_was_paid(
             is_customers_own &= not undeliverable
             before, order, left = order, cancel(order, some, undeliverable=undeliverable), left - some
             if is_customers_own and order.paid_back > before.paid_back:
-                alone = repricing.with_quantities(order, refunds.count_kept(order)).head.order_total
+                rest = repricing.with_quantities(order, refunds.count_kept(order))
+                alone = rest.head.order_total
                 has_lost = order.head.lost_savings != before.head.lost_savings
                 assert order.paid - order.paid_back >= alone - 12 * CENT, seed
                 assert not has_lost or order.paid - order.paid_back == alone, seed
                 dearer_rests += has_lost
+                if has_lost:
+                    saved = sum(one.amount for one in rest.terms.promotions)
+                    assert abs(sum(map(Decimal, list_costs(order))) - saved) <= 3 * CENT, seed
         order = hand_over(order)
         while left:
             if dice.random() < 0.2 and (cents := int((order.paid - order.paid_back) / CENT)):
