@@ -53,6 +53,7 @@ SALE_COLUMNS = (
     *("terms", "currency", "reached_by"),
     *("order_id", "line", "status", "user_id", "order_total", "updated_at", "settled"),
     *("product_id", "sku", "name", "quantity", "total", "transfers", "pricing", "version", "stock_values"),
+    *("unit_price", "lots", "rest_cost"),
 )
 """The columns of an order that the sums are made of."""
 

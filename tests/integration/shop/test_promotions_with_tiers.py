@@ -292,3 +292,14 @@ def test_a_limited_manager_changes_only_groups_whose_promotions_are_at_their_loc
             api.call("PATCH", f"/users/{user_id}", customer_group=group, status=status)
         api.call("POST", "/batches/customers", lines=[{"name": "A friend", "customer_group": "Trade"}], status=403)
         assert api.call("PATCH", f"/users/{other}", customer_group="Club")["customer_group"] == "Club"
+
+
+def test_the_report_has_the_saving_of_the_step_that_a_cancellation_leaves(api):
+    wine = new_item("10.00", 12)
+    steps = [{"from": 6, "percent": 10}, {"from": 12, "percent": 25}]
+    deal = promote(api, {"name": "Cellar", "kind": "tiers", "products": [wine["product_id"]], "steps": steps})
+    order = api.on(api.place(wine, **ASKED), "payment", **CARD)
+    api.on(order, "cancellations", items=[wine | {"quantity": 6}])
+    report = api.call("GET", "/orders/reports/promotions")["promotions"]
+    [row] = [row for row in report if row["promotion_id"] == deal["promotion_id"]]
+    assert pick(row, "units sales cost") == (6, "54.00", "6.00")
