@@ -22,7 +22,7 @@ from math import gcd
 from typing import TYPE_CHECKING
 
 from store_manager.models.orders import Lot
-from store_manager.money import ZERO
+from store_manager.money import ZERO, round_amount, share
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -39,14 +39,23 @@ class CountedLot:
     lot: Lot
     price: Fraction
     back: int = 0
+    rounding: Fraction = Fraction()
+    """What is added to the price of the units that are back, so that the lines of whole kits add up to their price."""
+
+    @property
+    def price_back(self) -> Fraction:
+        """The price of all units that are back."""
+        whole = self.price * self.lot.units
+        return whole if self.back == self.lot.units else min(self.price * self.back + self.rounding, whole)
 
 
-def count_lots(lines: Sequence[OrderLine], kept: Mapping[int, int]) -> dict[int, list[CountedLot]]:
+def count_lots(lines: Sequence[OrderLine], kept: Mapping[int, int], currency: str) -> dict[int, list[CountedLot]]:
     """Return the lots of each line, of which all but the `kept` units are back. Both are by the number of the line."""
     by_line = {line.row.line: _list_lots(line) for line in lines}
     uncounted = {number: sum(one.lot.units for one in lots) - kept[number] for number, lots in by_line.items()}
     for of_offer in _list_groups(by_line):
         _count_whole_groups(of_offer, uncounted)
+        _round_together(of_offer, currency)
     for number, lots in by_line.items():
         _count_back(lots, uncounted[number], uncounted)
     return by_line
@@ -55,7 +64,7 @@ def count_lots(lines: Sequence[OrderLine], kept: Mapping[int, int]) -> dict[int,
 def find_part_back(lots: Sequence[CountedLot]) -> Fraction:
     """Return which part of the price of a line's lots is back, from 0 to 1."""
     whole = sum(one.price * one.lot.units for one in lots)
-    return sum((one.price * one.back for one in lots), Fraction()) / (whole or 1)
+    return sum((one.price_back for one in lots), Fraction()) / (whole or 1)
 
 
 def _list_lots(line: OrderLine) -> list[CountedLot]:
@@ -106,6 +115,14 @@ def _count_whole_groups(of_offer: list[CountedLot], uncounted: dict[int, int]) -
     whole = min(sum(min(one.lot.units, uncounted[one.line.row.line]) for one in lots) // size for lots, size in parts)
     for lots, size in parts:
         _count_back(lots, whole * size, uncounted)
+
+
+def _round_together(of_offer: list[CountedLot], currency: str) -> None:
+    """Share the price of the groups that are back in whole cents. Alone, 13.285 and 8.715 would round to 22.01."""
+    exact = [one.price * one.back for one in of_offer]
+    shares = share(round_amount(sum(exact, Fraction()), currency), exact, currency)
+    for one, price, rounded in zip(of_offer, exact, shares, strict=True):
+        one.rounding = Fraction(rounded) - price
 
 
 def _count_back(lots: Iterable[CountedLot], units: int, uncounted: dict[int, int]) -> None:

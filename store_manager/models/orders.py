@@ -323,7 +323,7 @@ class OrderRow(VersionedModel):
     they were at the time of the order, or names the gift card that the line loads.
     """
     lots = hidden(FrozenList(columns.UserDefinedType(Lot), default=None))
-    """Which of its units cost what (`services.orders.lots`). Null if all cost the same, or the order predates lots."""
+    """Which of its units cost what (`services.orders.lots`). Null if equal shares do, or the order predates lots."""
     rest_cost = hidden(columns.Decimal())
     """What its `lots` cost with taxes, once a cancellation has priced the rest again. They then hold only that rest."""
     lost_savings = hidden(FrozenList(columns.UserDefinedType(LostSaving), default=None))

@@ -35,7 +35,7 @@ def find(order: Order) -> dict[int, Savings]:
         return {}
     lines = [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
     kept = {line.row.line: line.row.quantity - line.returned - line.given_up for line in lines}
-    counted = count_lots(lines, kept) if any(line.row.lots for line in lines) else {}
+    counted = count_lots(lines, kept, order.head.currency) if any(line.row.lots for line in lines) else {}
     found = {}
     for line in lines:
         number = line.row.line

@@ -28,12 +28,15 @@ if TYPE_CHECKING:
 def mark(lines: Sequence[OrderRow], saved: Sequence[Saving]) -> list[OrderRow]:
     """Return lines that have their savings, with the lots of these offers in place of any others.
 
-    If each line's units cost the same, no line gets lots. An offer counts only if the lines have just its savings: an
-    offline till may have given others.
+    If equal shares of each line give the right refunds, no line gets lots. An offer counts only if the lines have just
+    its savings: an offline till may have given others.
     """
     by_line: dict[int, list[Lot]] = defaultdict(list)
+    splits_cents = False
     for saving in saved:
-        for number, lot in _list_taken(lines, saving).items():
+        taken = _list_taken(lines, saving)
+        splits_cents |= _splits_cents(saving, taken)
+        for number, lot in taken.items():
             by_line[number].append(lot)
     for number, lots in by_line.items():
         loose = lines[number].quantity - sum(lot.units for lot in lots)
@@ -41,7 +44,8 @@ def mark(lines: Sequence[OrderRow], saved: Sequence[Saving]) -> list[OrderRow]:
             lots.append(Lot(units=loose, saving=ZERO))
         elif loose < 0:
             lots.clear()
-    if all(len(lots) < 2 for lots in by_line.values()) or not upgrades.is_finished():  # noqa: PLR2004 - several
+    needs_lots = splits_cents or any(len(lots) > 1 for lots in by_line.values())
+    if not (needs_lots and upgrades.is_finished()):
         by_line.clear()
     return [row if row.lots == (own := by_line.get(row.line) or None) else row.replace(lots=own) for row in lines]
 
@@ -63,6 +67,13 @@ def _list_taken(lines: Sequence[OrderRow], saving: Saving) -> dict[int, Lot]:
     return taken
 
 
+def _splits_cents(saving: Saving, taken: Mapping[int, Lot]) -> bool:
+    """Tell whether one of several kits has fractions of a cent on its lines, which must be rounded together."""
+    if saving.offer.promotion.price is None or len(taken) <= 1:
+        return False
+    return any((lot.saving / lot.groups).quantize(lot.saving) * lot.groups != lot.saving for lot in taken.values())
+
+
 def are_in(order: Order) -> bool:
     """Tell whether some units of an order cost more or less than an equal share of their line."""
     return any(row.lots or row.rest_cost is not None for row in order.lines)
@@ -70,7 +81,7 @@ def are_in(order: Order) -> bool:
 
 def find_costs(order: Order, lines: Sequence[OrderLine], kept: Mapping[int, int]) -> dict[int, Decimal]:
     """Return what the `kept` units of each line cost, with taxes. Both are by the number of the line."""
-    by_line = count_lots(lines, kept)
+    by_line = count_lots(lines, kept, order.head.currency)
     return {number: _find_kept_cost(order, lots) if kept[number] else ZERO for number, lots in by_line.items()}
 
 

@@ -35,7 +35,7 @@ def list_pieces(order, weighed):
 
 
 def _choose_back(order):
-    """Return the pieces that count as back: whole groups first, then the dearest."""
+    """Return the pieces that count as back, whole groups first and then the dearest, and those of the groups."""
     missing = Counter({index: len(own) - order.lines[index].kept for index, own in order.pieces.items()})
     back = []
 
@@ -57,19 +57,32 @@ def _choose_back(order):
         ]
         for own in by_product.values():
             take(own, min(wholes) * len(own) // groups)
+    in_groups = list(back)
     for own in order.pieces.values():
         take(sorted(own, key=lambda piece: -piece.price), len(own))
-    return back
+    return back, in_groups
+
+
+def _price_back(order):
+    """Return the price of each line's pieces that are back. Whole groups are shared among their lines in cents."""
+    back, in_groups = _choose_back(order)
+    prices = {index: sum(one.price for one in own if one in back) for index, own in order.pieces.items()}
+    lines = sorted({one.line for one in in_groups})
+    exact = [sum(one.price for one in in_groups if one.line == index) for index in lines]
+    for index, price, cents in zip(lines, exact, spread(rounded(Fraction(sum(exact))), exact), strict=True):
+        if any(one.promotion is in_groups[0].promotion and one not in back for one in order.pieces[index]):
+            prices[index] += cents - price
+    return prices
 
 
 def find_costs(order, prices_include_tax):
     """Return what the kept units of each line of goods cost, by its index."""
-    back, costs = _choose_back(order), {}
+    back, costs = _price_back(order), {}
     for index, line in enumerate(order.lines):
         if not (line.product_id and line.quantity):
             continue
         if own := order.pieces.get(index):
-            part = Fraction(sum(one.price for one in own if one in back)) / (sum(one.price for one in own) or 1)
+            part = Fraction(back[index]) / (sum(one.price for one in own) or 1)
         else:
             part = 1 - Fraction(line.kept, line.rest_units or line.quantity) if line.price else 0
         if not line.kept:

@@ -121,6 +121,19 @@ def test_units_refund_what_they_cost_at_once_and_one_by_one_in_either_order(paid
         assert order.paid_back == Decimal(refund)
 
 
+@pytest.mark.parametrize("kits", [2, 3, 4])
+@pytest.mark.parametrize("loose", [0, 1])
+def test_each_whole_kit_refunds_exactly_its_price(paid_order, kits, loose):
+    for price in (Decimal(22) + CENT * cents for cents in range(6)):
+        order = hand_over(paid_order([group((1, A), (1, B), price=price)], {A: kits + loose, B: kits}))
+        if loose:
+            order = take_back(order, {A: 1})
+        for _ in range(kits):
+            order = take_back(order, {A: 1, B: 1})
+        assert [one.refund for one in order.returns] == [10] * loose + [price] * kits
+        assert list(find_wrong_money(order)) == []
+
+
 def test_a_smaller_refund_is_final_and_one_without_units_lowers_the_later_ones(paid_order):
     sale = hand_over(paid_order([THREE_FOR_TWO], {A: 4}))
     assert take_back(take_back(sale, {A: 1}, Decimal(4)), {A: 3}).paid_back == 4 + 20
