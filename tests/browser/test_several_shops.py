@@ -270,7 +270,7 @@ def test_prices_labels_and_access_are_set_for_one_location(page, site):
     page.click("Lower")
     page.fill("By how many percent", "10")
     page.click("Preview")
-    page.see(f"{tea['name']} $12.00 $10.80")
+    page.see("Prices change at: North.", f"{tea['name']} North $12.00 $10.80")
     page.check("prices-in-chain")
     page.click("Change 2 products")
     page.see("2 products were changed.")

@@ -44,7 +44,10 @@ def all_of_an_offer(shop):
 def undeliverable(operation, shop):
     url, items = all_of_an_offer(shop)
     path = {"give_up_items": "cancellations", "preview_cancellation": "cancellations/preview", "swap_items": "swaps"}
-    body = {"items": items} | ({"cancelled": items} if operation == "swap_items" else {})
+    body = {"items": items}
+    if operation == "swap_items":  # as many new units would keep the step
+        dear = {"product_id": shop.product(9, price=500), "quantity": 1}
+        body = {"cancelled": [items[0] | {"quantity": 2}], "items": [dear]}
     return Call(f"{url}/{path[operation]}", body, {"undeliverable": True})
 
 
