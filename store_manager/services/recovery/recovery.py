@@ -17,6 +17,7 @@ The same request ends these, with the same `Idempotency-Key` if it had one:
 - A product has forgotten a former SKU that another product still has. Scans are right meanwhile.
 - A new account is only an empty card.
 - An invoice whose write arrived after its recovery lacks the credit notes of earlier refunds. Home lists them.
+- A sale whose invoice was begun keeps its customer, because that invoice may still arrive.
 - A match has only created its supplier.
 
 Something else ends these:

@@ -49,6 +49,11 @@ HALF_STATES = (
         "An invoice whose write arrived after its recovery lacks the credit notes of earlier refunds",
         "issue_(collective_)?invoice-refunded",
     ),
+    HalfState(
+        "A sale whose invoice was begun keeps its customer, because that invoice may still arrive",
+        "issue_(collective_)?invoice",
+        r"/orders\S* \S*\.actions=SET_CUSTOMER -1",
+    ),
     HalfState("A match has only created its supplier", "set_supplier_match-new"),
     HalfState(
         "A closed shift is not in the journal yet",
