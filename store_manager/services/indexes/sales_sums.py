@@ -6,8 +6,8 @@ by the first report that needs them, or in the background. They are kept, and st
 1. An order is listed before it can become a sale. So a process that makes a sum finds every order that may still
    become one, or is about to stop being one: it is not settled, and then the sum is not kept.
 2. A period is *closed* `CLOSED_AFTER` its end. Only the sums of closed periods are kept.
-3. `note_change` is called after an order is listed and before it is confirmed, and after it is cancelled and before it
-   is settled, which recovery does if the call can't. If the period may be closed by then, the time is noted.
+3. `note_change` is called after an order is listed and before it is confirmed, and after it has ended or is refunded
+   and before it is settled, which recovery does if the call cannot. If the period may be closed, the time is noted.
 4. A sum is valid if its orders were read after the last noted change.
 
 Each location has its own sums, and so has `ALL`, the whole chain. A report on one location reads no sum of another.
@@ -39,9 +39,9 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.services.indexes import periods, sales_totals, sold_lines
+from store_manager.services.indexes import lifetimes, periods, sales_totals, sold_lines
 from store_manager.services.indexes.periods import DAY, Length, Period
-from store_manager.services.indexes.sales_totals import EPOCH, Dimension
+from store_manager.services.indexes.sales_totals import EPOCH, Dimension, Sold
 from store_manager.services.requests import long_reports
 from store_manager.services.system import leases
 from store_manager.utils import parallel
@@ -53,7 +53,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order
     from store_manager.models.sales import LocationSum
-    from store_manager.services.indexes.sales_totals import Sold, Totals
+    from store_manager.services.indexes.sales_totals import Totals
 
 CLOSED_AFTER = timedelta(minutes=1)
 """Nearly every order is placed within this time; one that takes longer costs a statement more."""
@@ -135,10 +135,12 @@ class _Sales:
 
     def count(self, order: Order, placed_at: datetime) -> None:
         self.is_final &= bool(order.head.settled)
-        if order.head.status in SALE_STATUSES:
-            for dimension, totals in sales_totals.total_order(order, placed_at).items():
-                for location in (order.terms.location or MAIN, ALL) if totals else ():
-                    sales_totals.add(self.sold[dimension].setdefault(location, {}), totals)
+        sold = sales_totals.total_order(order, placed_at) if order.head.status in SALE_STATUSES else {}
+        if lifetime := lifetimes.find(order, placed_at):
+            sold[Dimension.LIFETIMES] = {order.head.order_id.hex: Sold(0, 0, 0, lifetime.to_label())}
+        for dimension, totals in sold.items():
+            for location in (order.terms.location or MAIN, ALL) if totals else ():
+                sales_totals.add(self.sold[dimension].setdefault(location, {}), totals)
 
     def add(self, later: _Sales) -> None:
         self.is_final &= later.is_final

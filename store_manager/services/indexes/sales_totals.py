@@ -53,7 +53,9 @@ class Dimension(StrEnum):
     PROMOTION = "promotion"
     CLERK = "clerk"
     LINES = "lines"
-    """By product, with `Sold.lines`. Version 1.5.0 neither reads nor writes these sums."""
+    """By product, with `Sold.lines`. Version 1.5.0 neither reads nor writes these sums, nor the next."""
+    LIFETIMES = "lifetimes"
+    """By order, also a cancelled one. The label is its `lifetimes.Lifetime`, and there are no figures."""
 
 
 @dataclass(slots=True)

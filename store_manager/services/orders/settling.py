@@ -100,7 +100,9 @@ def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
     if has_new_customer:
         yield partial(order_listings.INDEXED.add, order, listing_rows.USER_ORDERS)
         yield partial(order_listings.remove_from_former_customers, order)
-    if order.was_last_change_of_items or is_refund or has_new_customer or order.terms.imported_number:
+    has_ended_lifetime = head.status == OrderStatus.FULFILLED and not order.terms.is_sale
+    changes_figures = order.was_last_change_of_items or is_refund or has_new_customer or order.terms.imported_number
+    if changes_figures or has_ended_lifetime:
         yield partial(sales_sums.note_change, head.created_at)
     if handover is None:
         yield from _list_status_changes(order)

@@ -8,6 +8,7 @@ from decimal import Decimal
 import pytest
 
 from store_manager.app import create_app
+from store_manager.dao import orders as order_rows
 from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.reports import sales
 from tests.support.hledger import hledger
@@ -111,6 +112,39 @@ def test_goods_that_were_paid_earlier_wait_until_they_leave(api):
     with at(datetime.fromisoformat("2024-03-01T12:00")):
         api.on(api.place(item(new_goods(1, price=Decimal(10)), 1)), "payment", method="CARD")
     assert read_page(api, "from=2024-04-01&to=2024-04-30")["not_handed_over"] == 10
+
+
+def test_a_service_that_was_paid_earlier_waits_until_it_is_done(api):
+    with at(datetime.fromisoformat("2025-03-01T12:00")):
+        service = api.call("POST", "/products", status=201, sku="HEM", name="Hemming", price="7.00", tracked=False)
+        order = api.place(item(service["product_id"], 1))
+        api.on(order, "payment", method="CARD")
+    before = read_page(api, "from=2025-02-01&to=2025-02-28")["not_handed_over"]
+    with at(datetime.fromisoformat("2025-05-10T12:00")):
+        api.on(order, "fulfilment")
+    months = ("from=2025-04-01&to=2025-04-30", "from=2025-05-01&to=2025-05-31")
+    assert [read_page(api, month)["not_handed_over"] - before for month in months] == [7, 0]
+
+
+def test_the_page_reads_only_the_orders_that_reach_across_its_ends(api, monkeypatch):
+    june = "from=2026-06-01&to=2026-06-30"
+    with at(datetime.fromisoformat("2026-06-02T12:00")):
+        one = item(new_goods(10, price=Decimal(10)), 1)
+        plain, returned_soon, returned_late, fetched = api.sell(one), api.sell(one), api.sell(one), api.place(one)
+        api.on(fetched, "payment", method="CARD")
+    with at(datetime.fromisoformat("2026-06-03T12:00")):
+        read_page(api, june)  # this keeps the sums
+        api.on(returned_soon, "returns", items=[one])
+        api.on(fetched, "fulfilment")
+    with at(datetime.fromisoformat("2026-07-01T12:00")):
+        api.on(returned_late, "returns", items=[one])
+    read, find_many = set(), order_rows.find_many
+    monkeypatch.setattr(order_rows, "find_many", lambda ids: read.update(map(str, ids)) or find_many(ids))
+
+    with at(datetime.fromisoformat("2026-07-02T12:00")):
+        assert read_page(api, june)["refunded_later"] == 10
+    own = {order["order_id"] for order in (plain, returned_soon, returned_late, fetched)}
+    assert read & own == {returned_late["order_id"]}
 
 
 def test_the_debts_are_those_of_the_customers_accounts_on_the_last_day(api):
