@@ -1,6 +1,6 @@
 """Reorder suggestions. Only `create_draft` writes.
 
-The pages share the sales and the prices paid for a while. Each page reads the present stocks.
+The pages share the sales, the candidates and the prices paid for a while. Each page reads the present stocks.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from store_manager.dao import consignments as consignment_rows
-from store_manager.dao import listings as listing_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, field_error
 from store_manager.models.consignments import MAX_LINES
@@ -26,7 +25,8 @@ from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.purchasing import purchases, transit
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.steps import Item
-from store_manager.services.reports import special_orders
+from store_manager.services.reports import reorder_candidates, special_orders
+from store_manager.services.reports.reorder_candidates import Candidates
 from store_manager.services.reports.reorder_rules import Levels, count_packs, levels_from_sales
 from store_manager.services.requests import long_reports, paging
 from store_manager.services.requests.page_cache import PageShare
@@ -35,7 +35,7 @@ from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
     from collections import Counter
-    from collections.abc import Collection, Sequence
+    from collections.abc import Collection, Iterable, Sequence
     from decimal import Decimal
 
     from store_manager.models.consignments import Consignment
@@ -88,7 +88,8 @@ class _Demand(NamedTuple):
     sent: Counter[UUID]
 
 
-_shared_demand, _shared_costs = PageShare[_Demand](), PageShare[dict[UUID | None, UsualCosts]]()
+_shared_demand = PageShare[tuple[_Demand, Candidates]]()
+_shared_costs = PageShare[dict[UUID | None, UsualCosts]]()
 
 
 @long_reports.resumable
@@ -101,6 +102,15 @@ def _read_demand(recent: DayRange, codes: tuple[str, ...]) -> _Demand:
     return _Demand(sold, transit.count_sent(recent.location, recent.bounds[0]))
 
 
+@long_reports.resumable
+def _read_candidates(recent: DayRange, codes: tuple[str, ...]) -> tuple[_Demand, Candidates]:
+    with long_reports.step(0, 0.5):
+        demand = _read_demand(recent, codes)
+    with long_reports.step(0.5, 1):
+        demanded = {key.hex for key in demand.sent}.union(*demand.sold.values())
+        return demand, reorder_candidates.read(codes, demanded)
+
+
 class _Planner:
     """Makes the suggestions for the location of `recent`, or the chain. It reads sales and incoming units once."""
 
@@ -109,6 +119,8 @@ class _Planner:
         chain = [one.location for one in shop.current().all_locations]
         self._locations = chain if recent.location == ALL else [recent.location]
         self.subject = recent, tuple(self._locations)
+        self._suppliers: dict[str, Supplier | None] = {}
+        """The active supplier of each name that was read."""
         if supplier_id:
             suppliers.require_active(supplier_id)
 
@@ -118,8 +130,7 @@ class _Planner:
 
     @cached_property
     def _demand(self) -> _Demand:
-        read = partial(_read_demand, *self.subject)
-        return _shared_demand.get(self.subject, read) if self._is_shared else read()
+        return _read_demand(*self.subject)
 
     @cached_property
     def _costs(self) -> dict[UUID | None, UsualCosts]:
@@ -132,16 +143,32 @@ class _Planner:
         return self._costs[supplier_id]
 
     def find_page(self, *, limit: int, cursor: str | None) -> paging.Page[Suggestion]:
-        walk = partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL)
-        return paging.read_page(walk, self.suggest, cursor=cursor, limit=limit, keep=lambda _: True)
+        read = partial(_read_candidates, *self.subject)
+        self._demand, candidates = _shared_demand.get(self.subject, read) if self._is_shared else read()
+
+        def suggest(product_ids: list[UUID]) -> dict[UUID, Suggestion]:
+            """Read the whole rows only of the candidates that need a reorder."""
+            return self.suggest(self._decide_all(candidates.products[key] for key in product_ids))
+
+        return paging.read_page(candidates.walk, suggest, cursor=cursor, limit=limit, keep=lambda _: True)
 
     def suggest(self, product_ids: Collection[UUID]) -> dict[UUID, Suggestion]:
         """Return a suggestion for each of these products that needs one."""
-        found = [one for one in product_rows.find_many(product_ids).values() if is_on_sale(one) and one.tracked]
-        named = suppliers.find_named(one.supplier for one in found if one.supplier)
-        active = {name: one for name, one in named.items() if one.retired_at is None}
-        ids = {name: one.supplier_id for name, one in active.items()}
-        found = [one for one in found if self._supplier_id in (None, ids.get(one.supplier))]
+        made = self._decide_all(product_rows.find_many(product_ids).values())
+        return {
+            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product)) for key, one in made.items()
+        }
+
+    def _decide_all(self, products: Iterable[Product]) -> dict[UUID, Suggestion]:
+        """Return the suggestions for these products, without costs."""
+        found = [one for one in products if is_on_sale(one) and one.tracked]
+        if names := {one.supplier for one in found if one.supplier} - self._suppliers.keys():
+            named = suppliers.find_named(names)
+            active = {name: one for name, one in named.items() if one.retired_at is None}
+            self._suppliers |= dict.fromkeys(names) | active
+        if self._supplier_id:
+            names = {name for name, one in self._suppliers.items() if one and one.supplier_id == self._supplier_id}
+            found = [one for one in found if one.supplier in names]
         if not found:
             return {}
         # Read before the stocks: goods that arrive meanwhile then count twice, and are not ordered again.
@@ -150,13 +177,9 @@ class _Planner:
         made = {}
         for product in found:
             key = product.product_id
-            supplier = active.get(product.supplier)
+            supplier = self._suppliers.get(product.supplier)
             made[key] = self._decide(product, supplier, [some[key] for some in stocks if key in some], incoming[key])
-        return {
-            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product))
-            for key, one in made.items()
-            if one.packs
-        }
+        return {key: one for key, one in made.items() if one.packs}
 
     def _count_sold(self, product: Product, location: str, stocks: list[Stock]) -> int:
         """Return the recent sales of a location, without its special orders."""

@@ -34,6 +34,7 @@ pytestmark = pytest.mark.usefixtures("database")
     ("report", "amount"), [("roll-forward?", "closing"), ("value?at={at}&", "total_at_cost")], ids=["roll", "value"]
 )
 def test_a_report_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch, report, amount):
+    monkeypatch.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 0)
     api = Stockroom(app)
     items = [new_item(on_hand=5, cost=Decimal(2)) for _ in range(4)]
     url = "/stocks/reports/" + report.format(at=api.call("GET", "/stocks/reports/inventory")["at"])
@@ -112,7 +113,23 @@ def test_the_value_of_a_chain_goes_on_after_its_request_and_keeps_its_moment(app
     assert (own["products"], own["at_cost"], own["in_transit"]) == (3, "34.00", "2.00")
     assert api.call("GET", f"{url}&at={at}") == rest, "the pages of a past moment show the same"
     assert api.call("GET", f"{url}&cursor={first['next']}") == rest, "another process begins again"
-    assert app.test_client().get(f"/stocks/reports/value?cursor={first['next']}").status_code in (400, 422)
+    of_one = f"/stocks/reports/value?product_id={items[0]['product_id']}&cursor={first['next']}"
+    assert app.test_client().get(of_one).status_code in (400, 422)
+
+
+@pytest.mark.usefixtures("chain")
+@pytest.mark.parametrize("location", ["main", "north"])
+def test_a_scan_gives_one_location_the_value_of_its_pages(app, monkeypatch, location):
+    api, url = Stockroom(app), f"/stocks/reports/value?location={location}"
+    sent, sold_out = (new_item(on_hand=5, cost=Decimal(2), category=shops.new_key()) for _ in range(2))
+    api.adjust(sent, 1, "north")
+    transfer(api, one(sent, quantity=5)).sent()
+    api.sell(one(sold_out, quantity=5))
+    monkeypatch.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 100)
+    scanned = api.call("GET", url)
+    monkeypatch.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 0)
+    assert api.call("GET", url) == scanned
+    assert Decimal(scanned["total_at_cost"]) > 0
 
 
 @pytest.mark.usefixtures("chain")
@@ -194,5 +211,5 @@ def test_a_report_gives_way_while_a_sale_is_being_written(app, monkeypatch):
     pauses = []
     monkeypatch.setattr(throttling, "give_way", pauses.append)
     monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
-    api.call("GET", "/stocks/reports/value")
+    api.call("GET", "/stocks/reports/inventory")
     assert pauses

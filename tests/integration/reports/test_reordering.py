@@ -1,5 +1,6 @@
 """Reorder suggestions, and the draft that follows from them."""
 
+from datetime import datetime
 from decimal import Decimal
 from unittest.mock import Mock
 from uuid import uuid4
@@ -7,6 +8,8 @@ from uuid import uuid4
 import pytest
 
 from store_manager.services.indexes import sales_sums
+from store_manager.services.stock import balances
+from tests.support.plugins.times import at
 from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
 from tests.support.shop.tills import TillClient, pick
@@ -99,3 +102,13 @@ def test_pages_share_their_sales_and_a_first_page_reads_them_again(office, suppl
         office.post("/sales", {"items": items, "payments": [{"method": "CARD"}]})
         assert [one["sold"] for one in suggested(office, supplier).values()] == [4 * number] * 3
         assert readings.call_count == number
+
+
+def test_only_the_stocks_of_products_that_may_be_needed_are_read(office, supplier, monkeypatch):
+    idle, at_point, short = product(supplier, 3, levels=None), product(supplier, 10), product(supplier, 0, levels=None)
+    with at(datetime.fromisoformat("2020-01-01T12:00")):  # so long ago that it is no demand
+        office.post("/orders", {"items": [{"product_id": short, "quantity": 2}], "allow_short": True})
+    read, find_many = set(), balances.find_many
+    monkeypatch.setattr(balances, "find_many", lambda ids, at: read.update(map(str, ids)) or find_many(ids, at))
+    assert list(suggested(office, supplier)) == [short, at_point]
+    assert idle not in read
