@@ -34,6 +34,7 @@ PUBLIC_FIELDS = frozenset(
         *("Product.options", "CompactProduct.options"),  # size, colour and so on
         *("OrderTax.code", "OrderTaxAmount.code", "ReceiptTax.code", "TaxSum.code"),  # name a tax
         "OrderPromotion.code",  # printed on the receipt
+        "OrderEntry.new_card_code",  # null in every GET
         "SupplierMatch.code",  # the supplier's SKU
     )
 )

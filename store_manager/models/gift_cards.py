@@ -25,6 +25,9 @@ if TYPE_CHECKING:
 HEAD = ""
 """The `operation` of the row that has the balance."""
 
+NO_CODE = UUID(int=0)
+"""The `code_id` of a voided gift card. No code has this digest."""
+
 GIFT_CARD, STORE_CREDIT, POINTS, ACCOUNT = "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS", "STORE_ACCOUNT"
 """The kinds of cards."""
 
@@ -291,6 +294,11 @@ class CardOperation(StoreModel):
     wrong_method = hidden(columns.Text())
     wrong_rounding = hidden(columns.Decimal())
     """What the CORRECTION of a debt's payment takes off. Its `payout` has what it puts on."""
+
+    @property
+    def ends_code(self) -> bool:
+        """Whether it voids the whole card, and not only what one offline sale has loaded without payment."""
+        return self.kind == CardAction.VOID and self.order_id is None
 
     @property
     def since(self) -> datetime:

@@ -24,6 +24,9 @@ if TYPE_CHECKING:
 
 ZERO = Decimal(0)
 
+NEW_CARD = " new card"
+"""Ends the `operation` of a refund that creates its gift card."""
+
 
 class EntryKind(TextEnum):
     """What an entry does with an order's money."""
@@ -351,6 +354,11 @@ class Entry(JsonValue):
     def card_kind(self) -> str | None:
         """The kind of the card that paid or got the money, or None if no card did."""
         return self.method if self.card_id else None
+
+    @property
+    def new_card_id(self) -> UUID | None:
+        """The gift card that a refund got in place of a voided one."""
+        return self.card_id if self.operation and self.operation.endswith(NEW_CARD) else None
 
     @property
     def change(self) -> Decimal | None:

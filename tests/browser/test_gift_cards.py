@@ -6,6 +6,7 @@ from uuid import uuid4
 from selenium.webdriver import Keys
 
 from store_manager.services.money import opening_balances
+from tests.support.browser.order_pages import printed
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import (
     booked,
@@ -109,6 +110,25 @@ def test_a_manager_replaces_a_lost_card_from_its_order_and_then_voids_it(page, s
     page.open(f"/office#/sales/{order['order_id']}")
     page.click(order["lines"][0]["name"])
     page.see("Balance $0.00")
+
+
+def test_a_return_after_a_void_shows_and_prints_the_code_of_a_new_card(page, site):
+    card, tea = site.post("/gift-cards"), site.product()
+    site.post("/sales", {"gift_cards": [{"code": card["code"], "amount": "50.00"}], "payments": [{"method": "CARD"}]})
+    goods = [{"product_id": tea["product_id"], "quantity": 1}]
+    sale = site.post("/sales", {"items": goods, "payments": [{"gift_card": card["code"]}]})
+    site.post(f"/gift-cards/{card['card_id']}/voids")
+    page.sign_in("manager")
+    page.open(f"/counter#/orders/{sale['order_id']}")
+    page.click("Return items")
+    page.click("All")
+    page.click("Save the return")
+    page.see("The gift card that paid was voided", "New gift card:", "Replace the code")
+    page.check("till-new-card")
+    code = page.text().partition("New gift card: ")[2].split()[0]
+    assert site.post("/gift-cards/lookup", {"code": code})["balance"] == sale["total"]
+    page.click("Print the receipt")
+    page.wait(lambda: f"New gift card: {code}" in printed(page), "the code on the receipt")
 
 
 def test_an_imported_card_with_a_short_code_pays_once_a_manager_has_replaced_it(page, site):

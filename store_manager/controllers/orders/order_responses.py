@@ -35,7 +35,7 @@ from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind, FlagKind
 from store_manager.models.orders import OPEN_STATUSES, STATUSES, number_of
 from store_manager.services.money import loyalty
-from store_manager.services.orders import allowed_actions, corrections, fulfilments, shown_orders
+from store_manager.services.orders import allowed_actions, corrections, fulfilments, refund_cards, shown_orders
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
@@ -309,6 +309,12 @@ ENTRY = Representation(
             attribute=lambda entry: entry.card_id is not None,
             description="Whether it changed a gift card, store credit or points",
             required=True,
+        ),
+        "new_card_id": IdField(description="The gift card that a refund got in place of a voided one", **OPTIONAL),
+        "new_card_code": TextField(
+            attribute=refund_cards.find_code,
+            description="Its code, shown only in the first response to the refund",
+            **OPTIONAL,
         ),
         "till": TextField(description="The till", example="front", **OPTIONAL),
         "location": LocationField("Where the money changed hands; null for the order's location", **OPTIONAL),

@@ -6,6 +6,7 @@ changes nothing.
 
 The store does not keep a card's code. The card's id is a digest of its first code. A later code has a row of its
 own that leads to the card, and the card names the one code that counts. So a new code moves no money.
+A void ends the code, until a manager gives the card a new one.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from store_manager.errors import Contended, GiftCardNotFound, InsufficientBalanc
 from store_manager.models.gift_cards import (
     ACCOUNT,
     HEAD,
+    NO_CODE,
     Card,
     CardAction,
     CardOperation,
@@ -56,7 +58,7 @@ _AS_MEANT = str.maketrans("OIL", "011")
 
 def issue() -> tuple[Card, str]:
     """Create an empty card, and return it with its code. A sale loads it, so a lost response loses no money."""
-    code = _make_code()
+    code = make_code()
     card = empty_card(id_of(code), code[-4:])
     card_rows.create(card)
     till_notes.add(till_notes.CardNote(card))
@@ -70,13 +72,16 @@ def replace_code(card_id: UUID) -> tuple[Card, str]:
     """
     if not get(card_id).is_gift_card:
         raise GiftCardNotFound("This card is store credit, points or an account, so it has no code.")
-    code = _make_code()
+    code = make_code()
     with outcomes.preparing():
         card_rows.create(empty_card(id_of(code)).replace(leads_to=card_id))
 
     def build(_: Card) -> CardOperation:
         require_as_approved(card_id)
-        return CardOperation(kind=CardAction.NEW_CODE, amount=ZERO)
+        # It must sort after each void, even if that server's clock was ahead.
+        after_voids = [void.at + clocks.TICK for void in history(card_id) if void.ends_code]
+        at = max([clocks.now(), *after_voids])
+        return CardOperation(kind=CardAction.NEW_CODE, amount=ZERO, at=at, made_by=callers.caller_name())
 
     done = apply_once(card_id, f"code {uuid4()}", build, code_id=id_of(code), last4=code[-4:])
     card = get(card_id)
@@ -84,7 +89,8 @@ def replace_code(card_id: UUID) -> tuple[Card, str]:
     return card, code
 
 
-def _make_code() -> str:
+def make_code() -> str:
+    """Return a random code."""
     return "-".join(textwrap.wrap("".join(secrets.choice(NUMBER_DIGITS) for _ in range(CODE_LENGTH)), 4))
 
 
@@ -143,9 +149,31 @@ def look_up(code: str) -> GiftCard:
     card = card_rows.find(code_id)
     if isinstance(card, GiftCard) and card.leads_to:
         card = card_rows.find(card.leads_to)
-    if not isinstance(card, GiftCard) or (card.code_id or card.card_id) != code_id:
+    if not isinstance(card, GiftCard) or (card.code_id or card.card_id) != code_id or is_voided(card):
         raise GiftCardNotFound("There is no such gift card.")
     return card
+
+
+def is_voided(card: Card) -> bool:
+    """Tell whether a gift card has no code that works, because it was voided and got no new one.
+
+    A void by an older release, or one that a till has brought back, shows only in the history.
+    """
+    if not (isinstance(card, GiftCard) and card.is_gift_card):
+        return False
+    if card.code_id == NO_CODE:
+        return True
+    changes = (one for one in history(card.card_id) if one.ends_code or one.kind == CardAction.NEW_CODE)
+    newest = next(changes, None)
+    return newest is not None and newest.ends_code
+
+
+def was_voided_since(card_id: UUID, at: datetime) -> bool:
+    """Tell whether a gift card is voided, or was voided after this time (naive UTC) and has got a new code."""
+    card = card_rows.find(card_id)
+    if card is None:
+        return False
+    return is_voided(card) or any(one.ends_code and one.at >= at for one in history(card_id))
 
 
 def get_by_code(code: str) -> GiftCard:

@@ -44,7 +44,7 @@ _ACTIONS: dict[str, str] = {
 
 
 def describe_operation(card: Card, operation: CardOperation) -> Change | None:
-    """Return the row of an operation that left a card like this; None if it moved nothing, or its order is listed."""
+    """Return the row of an operation that left a card like this; None if it did nothing, or its order is listed."""
     kind, key = (USER, card.account_of) if isinstance(card, CustomerAccount) else (GIFT_CARD, card.card_id)
     row = partial(change_log.describe, kind, key, operation.at, made_by=operation.made_by, label=card.last4)
     amount = -operation.owed if kind == USER else operation.owed
@@ -56,7 +56,8 @@ def describe_operation(card: Card, operation: CardOperation) -> Change | None:
         right = Entry.decode(operation.payout)
         return row(CHANGED, amount=right.amount, details=f"payment_method: {operation.wrong_method} → {right.method}")
     is_listed_by_account = operation.counterpart_id and kind != USER
-    if not amount or is_listed_by_account or not (operation.kind or operation.payout):
+    has_effect = amount or (operation.ends_code and card.is_gift_card)
+    if not has_effect or is_listed_by_account or not (operation.kind or operation.payout):
         return None
     if operation.kind == CardAction.OPENING:
         return row(IMPORTED if amount > 0 else IMPORT_UNDONE, amount=amount)

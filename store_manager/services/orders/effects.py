@@ -133,6 +133,18 @@ class Credit:
 
 
 @dataclass(frozen=True, kw_only=True)
+class NewCardCredit(Credit):
+    """A refund onto a gift card that does not exist yet."""
+
+    last4: str | None
+
+    def apply(self) -> None:
+        """Create the card, and change it."""
+        gift_cards.create(gift_cards.empty_card(self.card_id, self.last4))
+        super().apply()
+
+
+@dataclass(frozen=True, kw_only=True)
 class PointsCredit(Credit):
     """A credit of a customer's points that an `entry` causes. It is never refused, even if it is negative."""
 
@@ -308,6 +320,8 @@ def _credit_of_entry(order: Order, entry: Entry, card_id: UUID, operation: str) 
         return AccountCredit(version, order_id, card_id, operation, amount, entry=entry, owed_since=owed_since)
     if loyalty.is_in_points(entry):
         return PointsCredit(version, order_id, card_id, operation, amount, entry=entry)
+    if entry.new_card_id:
+        return NewCardCredit(version, order_id, card_id, operation, amount, last4=entry.reference)
     return Credit(version, order_id, card_id, operation, amount)
 
 

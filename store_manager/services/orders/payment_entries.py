@@ -18,7 +18,7 @@ from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import accounts, gift_cards, held_points, loyalty, methods, points, pricing, shifts
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
-from store_manager.services.orders import links, money_taken, store_credit, web_shops
+from store_manager.services.orders import links, money_taken, refund_cards, store_credit, web_shops
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -391,6 +391,8 @@ def _divide_refund(
         entry = _with_way(
             replace(entry, transfer=handover, payment=part.payment), part.way, origin or payment, customer
         )
+        if part.way is None and (paid := origin or payment):
+            entry = refund_cards.avoid_voided(order.head.order_id, entry, paid)
         if payment is not None and money_taken.is_uncovered(order, payment):
             reversed_money = money_taken.scale(payment.collected, part.amount, payment.amount, order.head.currency)
             entry.rounding = reversed_money - part.amount

@@ -82,11 +82,11 @@ def test_of_two_voids_with_one_key_at_once_the_later_is_refused(tills, monkeypat
     tills[0].post("/sales", json=sale)
     void = {"path": f"/gift-cards/{card['card_id']}/voids", "json": {}, "headers": {"Idempotency-Key": "1001"}}
 
-    def let_a_colleague_come_first(*arguments):
+    def let_a_colleague_come_first(*arguments, **values):
         monkeypatch.undo()
         with ThreadPoolExecutor() as pool:
             assert pool.submit(tills[1].post, **void).result().json["balance"] == "0.00"
-        return card_bookings.apply_and_book(*arguments)
+        return card_bookings.apply_and_book(*arguments, **values)
 
     monkeypatch.setattr(card_bookings, "apply_and_book", let_a_colleague_come_first)
     assert tills[0].post(**void).json.get("code") == "IDEMPOTENCY_KEY_REUSED"

@@ -68,7 +68,7 @@ def test_a_void_empties_a_card_once_and_pays_nothing_out(counter):
     assert books.debits() == {"gift_cards": 50, "voided_balances": -50}
     assert pick(counter.get(path)["operations"][0], "kind amount note") == ["VOID", "-50.00", "Stolen"]
     assert counter.post(f"{path}/voids", status=409)["code"] == "INSUFFICIENT_BALANCE"
-    pay(counter, card["code"], status=409)
+    pay(counter, card["code"], status=404)
     lines = counter.get(f"/orders/reports/journal?from={books.today}&to={clocks.now().date()}")["lines"]
     assert any(line["document"].startswith("void/") for line in lines)
     assert audit(card) == []

@@ -44,7 +44,7 @@ def load(card, amount):
 
 
 def state(counter, card):
-    return pick(look_up(counter, code=card["code"]), "balance held")
+    return pick(counter.get(f"/gift-cards/{card['card_id']}"), "balance held")
 
 
 def new_customer(counter):

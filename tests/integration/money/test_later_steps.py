@@ -72,6 +72,7 @@ def test_a_repeated_void_says_so_and_leaves_later_loads_alone(api):
     code, key = api.new_card(50), str(uuid4())
     path = f"/gift-cards/{gift_cards.id_of(code)}/voids"
     first = api.send("POST", path, key=key)
+    _, code = gift_cards.replace_code(gift_cards.id_of(code))
     sell_offline(api, gift_cards=[{"code": code, "amount": 30}], payments=[CARD | {"amount": 10}])
     again = api.send("POST", path, key=key)
     assert [one.headers.get("Idempotency-Replayed") for one in (first, again)] == [None, "true"]

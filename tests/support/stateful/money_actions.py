@@ -354,11 +354,6 @@ def _pay_out(shop, person, thing):
     shop.trade(person, thing, CASH, -1)
 
 
-def _void(shop, person, thing):
-    shop.write("POST", f"{shop.find_card(person, thing)}/voids")
-    shop.witness.see(shop.office, person, thing, -shop.sum_handed(person, thing), TORN_UP)
-
-
 @action(holders(GIFT_CARD))
 def cash_a_gift_card(shop, person):
     _pay_out(shop, person, GIFT_CARD)
@@ -369,14 +364,21 @@ def cash_credit(shop, person):
     _pay_out(shop, person, CREDIT)
 
 
-@action(holders(GIFT_CARD))
+@action()
 def void_a_gift_card(shop, person):
-    _void(shop, person, GIFT_CARD)
+    """It is a second card, because the person's own code must keep working."""
+    card = shop.post("/gift-cards")
+    loads = [{"code": card["code"], "amount": "20.00"}]
+    shop.write("POST", "/sales", gift_cards=loads, payments=[{"method": CARD}], **shop.at_till)
+    shop.trade(person, GIFT_CARD, CARD, 20)
+    shop.write("POST", f"/gift-cards/{card['card_id']}/voids")
+    shop.witness.see(shop.office, person, GIFT_CARD, 20, TORN_UP)
 
 
 @action(holders(CREDIT))
 def void_credit(shop, person):
-    _void(shop, person, CREDIT)
+    shop.write("POST", f"{shop.find_card(person, CREDIT)}/voids")
+    shop.witness.see(shop.office, person, CREDIT, -shop.sum_handed(person, CREDIT), TORN_UP)
 
 
 @action(lambda _: [None])

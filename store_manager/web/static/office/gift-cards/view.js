@@ -93,6 +93,7 @@ function Card({ id }) {
     const { balance, held, operations } = card;
     const hasBalance = Number(balance) > 0;
     const hasHeld = Number(held) > 0;
+    const hasCode = card.kind === "GIFT_CARD" && !card.is_voided;
     const lastChange = operations
       .map((one) => one.at)
       .sort()
@@ -108,7 +109,7 @@ function Card({ id }) {
         actions: card.needs_new_code ? replacing : payingOut,
         menu: [
           card.needs_new_code ? payingOut : replacing,
-          may("void_gift_card") && worksAt(MAIN) && (hasBalance || hasHeld) && opens("void", "danger"),
+          may("void_gift_card") && worksAt(MAIN) && (hasBalance || hasHeld || hasCode) && opens("void", "danger"),
         ],
         figures: [
           { label: t("balance"), value: money(balance) },
@@ -117,7 +118,8 @@ function Card({ id }) {
         ],
       },
       code && h(Notice, { kind: "good" }, t("new_code", { code })),
-      card.needs_new_code && h(Notice, { kind: "warn" }, t("needs_new_code")),
+      card.is_voided && h(Notice, { kind: "warn" }, t("is_voided")),
+      card.needs_new_code && hasCode && h(Notice, { kind: "warn" }, t("needs_new_code")),
       payout &&
         h(
           Notice,

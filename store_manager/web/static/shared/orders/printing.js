@@ -9,8 +9,19 @@ import { printDocument } from "../equipment/printer.js";
 
 const t = texts("orders");
 
-/** Print a page of the API. Throws `Unanswered` if it is no document. @param {string} path @param {object} [query] */
-async function print(path, query) {
+/** End a paper's main part with sentences that the server does not know. @param {HTMLElement} body @param {string[]} notes */
+function addNotes(body, notes) {
+  for (const textContent of notes) {
+    body.querySelector("main")?.append(Object.assign(body.ownerDocument.createElement("p"), { textContent }));
+  }
+  return body;
+}
+
+/**
+ * Print a page of the API. Throws `Unanswered` if it is no document.
+ * @param {string} path @param {object} [query] @param {string[]} [notes]
+ */
+async function print(path, query, notes = []) {
   document.getElementById("receipt")?.remove();
   const frame = Object.assign(document.createElement("iframe"), { id: "receipt", className: "unseen", tabIndex: -1 });
   frame.setAttribute("aria-hidden", "true");
@@ -22,6 +33,7 @@ async function print(path, query) {
   if (!frame.contentDocument?.querySelector("html[class^=paper-]")) {
     throw new Unanswered();
   }
+  addNotes(frame.contentDocument.body, notes);
   // The typeface of a paper may come later than the paper. If it fails, the device's own is printed.
   await frame.contentDocument.fonts.load("1em Inter").catch(() => {});
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
@@ -43,24 +55,30 @@ export async function printMarked(key, printIt) {
 /** Return a receipt for the receipt printer. @param {string} order_id @param {ReceiptQuery} [query] */
 export const readReceipt = (order_id, query) => readPage(`/orders/${order_id}/receipt.html`, query);
 
-/** @param {string} key @param {string} path @param {ReceiptQuery} [query] */
-const printPaper = (key, path, query) =>
+/** @param {string} key @param {string} path @param {ReceiptQuery} [query] @param {string[]} [notes] */
+const printPaper = (key, path, query, notes = []) =>
   printMarked(key, (isPrinted) => {
     const marked = { ...query, copy: query?.copy || isPrinted };
     // A frame can't tell why it failed, and can't ask for a sign-in, so the page is read first.
-    const read = () => readPage(path, marked);
-    return printDocument(read, () => read().then(() => print(path, marked)));
+    const read = async () => addNotes(await readPage(path, marked), notes);
+    return printDocument(read, () => read().then(() => print(path, marked, notes)));
   });
 
 /**
  * Print the receipt of a sale, or that of one of its payments or refunds. Throws what `explain` knows.
  * @param {string} order_id @param {number} [entry] @param {Omit<ReceiptQuery, "entry">} [options]
+ * @param {string[]} [notes] Sentences to add, such as the code of a new gift card.
  */
-export const printReceipt = (order_id, entry, options) =>
-  printPaper(`${order_id}${entry ?? ""}${options?.gift ?? ""}`, `/orders/${order_id}/receipt.html`, {
-    entry,
-    ...options,
-  });
+export const printReceipt = (order_id, entry, options, notes) =>
+  printPaper(
+    `${order_id}${entry ?? ""}${options?.gift ?? ""}`,
+    `/orders/${order_id}/receipt.html`,
+    {
+      entry,
+      ...options,
+    },
+    notes,
+  );
 
 /** Print the slip of an open order. Each version has its own original. @param {string} order_id */
 export const printOrder = (order_id, version = "") =>

@@ -1,4 +1,4 @@
-// The gift cards that an order has loaded. A manager can replace the code of a lost one, or void it.
+// The gift cards that an order has loaded, or that its refunds have got. A manager can replace the code of a lost one, or void it.
 
 import { callOnce } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
@@ -58,5 +58,10 @@ export function OrderCards({ till, order }) {
   }
 
   const lines = order.status === "FULFILLED" && (mayReplace || mayVoid) ? order.lines : [];
-  return lines.map(({ card_id, name, total }) => card_id && drawCard(card_id, `${name} · ${money(total)}`));
+  const refunds = mayReplace || mayVoid ? order.entries : [];
+  const newCards = new Map(refunds.map((one) => [one.new_card_id, `${t("GIFT_CARD")} ${one.reference}`]));
+  return [
+    ...lines.map(({ card_id, name, total }) => card_id && drawCard(card_id, `${name} · ${money(total)}`)),
+    ...[...newCards].map(([card_id, name]) => card_id && drawCard(card_id, name)),
+  ];
 }

@@ -40,7 +40,7 @@ import { DiscountDialog } from "../sale-dialogs.js";
 import { useScanField } from "../scan/scan-field.js";
 import { confirmShortages, sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
-import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
+import { drawOutcome, moneyToGive, nameNewCards, outcomeOf } from "./outcome.js";
 import { forgetParts, OrderPayment } from "./payment.js";
 import { describePayback, usePreview } from "./preview.js";
 import { RefundMethod } from "./refund-method.js";
@@ -270,9 +270,12 @@ export function Exchange({ till, order, onEnd }) {
           ],
           receipts: [
             { label: t("print_receipt"), orderId: sale.order_id },
-            ...entries
-              .slice(-1)
-              .map(({ number }) => ({ label: t("print_refund"), orderId: order.order_id, entry: number })),
+            ...entries.slice(-1).map(({ number }) => ({
+              label: t("print_refund"),
+              orderId: order.order_id,
+              entry: number,
+              notes: nameNewCards(entries),
+            })),
           ],
         });
       } catch (error) {

@@ -15,10 +15,15 @@ import { hasText, texts } from "../../ui/texts.js";
  * @typedef {object} Outcome
  * @property {"good" | "warn" | "bad"} kind
  * @property {string[]} sentences
- * @property {{ label: string, orderId: string, entry?: number }[]} [receipts]
+ * @property {{ label: string, orderId: string, entry?: number, notes?: string[] }[]} [receipts]
  */
 
 const t = texts("orders");
+
+/** Name the code of each gift card that refunds got in place of a voided one. @param {Schema<"OrderEntry">[]} entries */
+export const nameNewCards = (entries) => [
+  ...new Set(entries.filter((one) => one.new_card_code).map(({ new_card_code: code }) => t("new_card", { code }))),
+];
 
 /**
  * Return what the clerk must give for new entries, by the store's own figures.
@@ -31,7 +36,7 @@ export function moneyToGive(order, entries) {
   const refunds = new Map();
   // The credit of an exchange or a swap is spent at once.
   for (const entry of entries.filter((one) => one.kind === "REFUND" && !one.purpose)) {
-    const method = methodKey(entry.method);
+    const method = entry.new_card_id ? "NEW_CARD" : methodKey(entry.method);
     if (method === "STORE_POINTS" && entry.changes_card && !inPoints.includes(entry.payment ?? 0)) {
       kept -= collected(entry);
     } else if (
@@ -50,6 +55,8 @@ export function moneyToGive(order, entries) {
       const name = hasText("orders", `give_${method}`) ? `give_${method}` : "give_other";
       return t(name, { amount: moneyOf(units), method: methodName(method) });
     }),
+    ...nameNewCards(entries),
+    ...(entries.some((one) => one.new_card_id && !one.new_card_code) ? [t("new_card_lost")] : []),
     ...(kept ? [t("kept_for_points", { amount: moneyOf(kept) })] : []),
   ];
 }
@@ -57,9 +64,12 @@ export function moneyToGive(order, entries) {
 /** @param {string} sentence @param {Order} order @param {number} entriesBefore @returns {Outcome} */
 export function outcomeOf(sentence, order, entriesBefore) {
   const entries = order.entries.slice(entriesBefore);
-  const receipts = entries
-    .slice(-1)
-    .map(({ number }) => ({ label: t("print_receipt"), orderId: order.order_id, entry: number }));
+  const receipts = entries.slice(-1).map(({ number }) => ({
+    label: t("print_receipt"),
+    orderId: order.order_id,
+    entry: number,
+    notes: nameNewCards(entries),
+  }));
   return { kind: "good", sentences: [sentence, ...moneyToGive(order, entries)], receipts };
 }
 
@@ -87,8 +97,8 @@ export const drawOutcome = ({ kind, sentences: [first, ...others], receipts = []
       h(
         "div",
         { class: "next-steps" },
-        receipts.map(({ label, orderId, entry }) => [
-          h(Action, { class: "quiet", run: () => printReceipt(orderId, entry) }, label),
+        receipts.map(({ label, orderId, entry, notes }) => [
+          h(Action, { class: "quiet", run: () => printReceipt(orderId, entry, {}, notes) }, label),
           entry && h(CreditNoteButton, { key: `${orderId} ${entry}`, orderId, entry }),
         ]),
       ),
