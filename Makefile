@@ -250,7 +250,7 @@ $(PEERS)/vendure/.installed: $(SHOPS)/vendure_server/package-lock.json
 	@touch $@
 
 # All tests together start some twenty nodes. Making it takes as long as it saves in one run; it is there for all later ones.
-$(CLASS_ARCHIVE): store_manager/hosting/node/jars.lock $(INSTALLED)
+$(CLASS_ARCHIVE): store_manager/hosting/node/jars.lock store_manager/hosting/node/java_package.py $(INSTALLED)
 	@echo "Preparing Cassandra's classes, so that its nodes start sooner"
 	@$(BIN)/python -m store_manager.hosting.lab.class_archive .lab || echo "Without that, the tests take longer (see above)" >&2
 

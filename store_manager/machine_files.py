@@ -341,6 +341,8 @@ HOME = _Home(STORE_FOLDER, "", reset=Reset.NEVER)
 JARS = Folder(HOME, "jars", reset=Reset.NEVER)
 """The downloaded Cassandra, which all clusters share."""
 JARS_LOCK = Lock(JARS, ".lock", reset=Reset.NEVER)
+JAVA = Folder(JARS, "openjdk-{}-{}", reset=Reset.NEVER)
+"""The downloaded Java, by the processor that it runs on, and by its version with its build."""
 CLASS_ARCHIVE = Entry(JARS, "classes.jsa", reset=Reset.NEVER)
 """A node starts sooner if it exists. Java writes it for `hosting/lab/class_archive.py`, and a power cut may lose it."""
 CLOCK_LOCK = Lock(HOME, ".clock.lock", reset=Reset.NEVER)

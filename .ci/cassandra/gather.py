@@ -9,11 +9,9 @@ import shutil
 import sys
 from pathlib import Path
 
-from store_manager.hosting.node import jars, java, nodes
+from store_manager.hosting.node import jars, java, java_package, nodes
 
 RECIPE = Path(__file__).parent
-JAVA = java.find_bundled() or java.find_java()
-"""A system's Java has links to files outside its folder, which the image would lack."""
 
 
 def gather(jars_directory: Path, context: Path) -> None:
@@ -22,19 +20,27 @@ def gather(jars_directory: Path, context: Path) -> None:
     (context / "jars").mkdir(parents=True)
     for jar in locked:
         shutil.copy2(jar, context / "jars")
-    shutil.copytree(JAVA.parents[1], context / "java", symlinks=True)
+    runtime = provide_java(jars_directory)
+    shutil.copytree(runtime.parents[1], context / "java", symlinks=True)
     for name in ("Dockerfile", "docker-entrypoint.sh", "logback.xml"):
         shutil.copy2(RECIPE / name, context)
     agent = next(jar.name for jar in locked if jar.name.startswith(nodes.JAVA_AGENT_PREFIX))
-    (context / "java.options").write_text("\n".join(options(agent)) + "\n", encoding="utf-8")
+    (context / "java.options").write_text("\n".join(options(runtime, agent)) + "\n", encoding="utf-8")
 
 
-def options(agent: str) -> list[str]:
+def provide_java(jars_directory: Path) -> Path:
+    """Return the store's own `java`. A system's has links to files outside its folder, which the image would lack."""
+    if package := java_package.find_pinned():
+        return java_package.fetch(jars_directory, package) / "bin" / "java"
+    return java.find_bundled() or java.provide(jars_directory)
+
+
+def options(runtime: Path, agent: str) -> list[str]:
     """Return the options of the Java process that do not depend on a container's variables."""
     return [
         f"-javaagent:/opt/cassandra/lib/{agent}",
         *nodes.SMALL_STACK,
-        *java.list_flags(JAVA),
+        *java.list_flags(runtime),
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",  # as in the lab: these nodes end before the second compiler pays off
         "-XX:+ExitOnOutOfMemoryError",

@@ -11,8 +11,8 @@ from benchmarks.server_processes import CLI, START_TIMEOUT_S, ServerProcess
 from benchmarks.shops import store
 from benchmarks.shops.base import require
 from benchmarks.shops.tills import HOST
-from store_manager import readiness
-from store_manager.hosting.node import jars, processes
+from store_manager import machine_files, readiness
+from store_manager.hosting.node import downloads, processes, releases
 from store_manager.hosting.node.clusters import LocalCluster
 from store_manager.settings import Settings
 
@@ -28,7 +28,9 @@ class Installation:
     def __init__(self, name: str, checkout: Path, home: Path, network: str, port: int) -> None:
         self.name, self._checkout, self._home = name, checkout, home
         (home / "jars").mkdir(parents=True)
-        jars.fetch(harness.LAB / "jars")
+        downloads.fetch(harness.LAB / "jars", releases.DEFAULT)
+        for java in machine_files.JAVA.named("*", "*").inside(harness.LAB / "jars").list_matches():
+            (home / "jars" / java.name).symlink_to(java.resolve())
         for jar in (harness.LAB / "jars").glob("*.jar"):  # also another version's, but no archive of their classes
             (home / "jars" / jar.name).symlink_to(jar.resolve())
         variables = {"LAB_HOME": str(home), "LAB_NETWORK": network, "CASSANDRA_HOSTS": ""}

@@ -22,16 +22,15 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from selenium.common import WebDriverException
 
-from store_manager.hosting.node import jars
 from store_manager.maintenance.backups import fetching, files
 from store_manager.settings import Settings
-from store_manager.utils.progress import console
 from tests.support.browser.browsers import start_chrome
 from tests.support.browser.page_driver import Visitor
 from tests.support.browser.till_days import sell, sell_card, take_back
 from tests.support.browser.till_driver import open_counter, pay, scan
 from tests.support.hosting.cluster_commands import ROOT
 from tests.support.hosting.grown_shop import Computer, opened
+from tests.support.hosting.locked_jars import fetch_jars_of
 from tests.support.hosting.namespaces import HERE, Machine, shop_network
 from tests.support.programs import find_program
 from tests.support.servers.s3_server import ACCESS_KEY, SECRET, s3_server
@@ -212,7 +211,7 @@ def require_one_more_sale(before, after, day):
 @pytest.mark.parametrize("starts_empty", [False, True], ids=["at once", "after an empty store"])
 def test_a_lost_machine_comes_back_from_the_sheet(tmp_path, monkeypatch, starts_empty):
     find_program("weed", "seaweedfs")  # the shop's network has no way out, so the downloads come first
-    jars.fetch(ROOT / ".lab" / "jars", jars.read_lock_file(), console)
+    fetch_jars_of(ROOT)
     for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
         monkeypatch.delenv(name)
     monkeypatch.setenv("HOME", str(tmp_path))

@@ -35,7 +35,7 @@ def create(home: Path) -> Path:
         class_path = ":".join(str(jar) for jar in jars.fetch(directory))
         new = directory / f".{CLASS_ARCHIVE.name}.{os.getpid()}"
         command = [
-            *(str(java.find_java()), "-Xshare:dump", "-XX:+UseSerialGC"),
+            *(str(java.provide(directory)), "-Xshare:dump", "-XX:+UseSerialGC"),
             *(f"-XX:SharedClassListFile={class_list}", f"-XX:SharedArchiveFile={new}", "-cp", class_path),
         ]
         dumped = subprocess.run(command, env=processes.environment(), capture_output=True, text=True, check=False)  # noqa: S603

@@ -15,8 +15,7 @@ from typing import TYPE_CHECKING, Self, TextIO
 
 from store_manager import machine_files
 from store_manager.errors import NodeError
-from store_manager.hosting.node import jars, lifecycle, nodes, processes, releases, resources
-from store_manager.hosting.node import java as runtimes
+from store_manager.hosting.node import downloads, lifecycle, nodes, processes, releases, resources
 from store_manager.hosting.node.cluster_file import ClusterRecord
 from store_manager.hosting.node.errors import AlreadyRunning, translate_file_errors
 from store_manager.maintenance.node_files.errors import DataDamaged, damage_error
@@ -265,7 +264,6 @@ class LocalCluster:
 
     def _prepare(self, starting: list[Node]) -> tuple[Path, list[Path]]:
         """Return the path of Java and the jars; raises NodeError if this machine lacks anything that the nodes need."""
-        java = runtimes.find_java(self.release)
         resources.require_memory(starting)
         resources.require_disk_space(self.directory, starting)
         for node in starting:
@@ -273,7 +271,7 @@ class LocalCluster:
                 resources.require_free_port(address, port)
         jar_directory = self.jar_directory or machine_files.JARS.inside(self.home).path
         # Resolved, because an archive of their classes is for jars of exactly these paths.
-        return java, jars.fetch(jar_directory.resolve(), jars.read_lock_file(self.release))
+        return downloads.fetch(jar_directory.resolve(), self.release)
 
     def _launch(self, commands: dict[Node, list[str]], on_progress: Callable[[str], None]) -> None:
         owner_pid = ClusterRecord.read(self._record_path).owner_pid

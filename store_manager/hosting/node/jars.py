@@ -38,6 +38,7 @@ REGISTRY_TIMEOUT_S = 30
 MIN_FREE_BYTES = 64 * 2**20
 """What must stay free on the disk beside the jars."""
 
+PARTIAL_PREFIX = ".download-"
 OTHER_SOURCES = "Or name a mirror in MAVEN_MIRROR_URL, or copy .lab/jars from another machine."
 
 
@@ -88,11 +89,11 @@ def fetch(directory: Path, jars: list[Jar] | None = None, console: Console | Non
     download breaks off, a jar has another checksum, the disk is full, or the directory can't be used.
     """
     jars = read_lock_file() if jars is None else jars
-    with translate_file_errors(directory), _exclusive(directory):
+    with translate_file_errors(directory), working_alone(directory):
         missing = [jar for jar in jars if not _is_present(jar, directory)]
         if missing:
-            _require_disk_space(directory, missing)
-            _download_all(missing, directory, console or Console(stderr=True))
+            require_disk_space(directory, sum(jar.size_bytes for jar in missing))
+            _download_all(missing, directory, console)
     return [directory / jar.file_name for jar in jars]
 
 
@@ -103,12 +104,12 @@ def checksum_of(path: Path) -> str:
 
 
 @contextmanager
-def _exclusive(directory: Path) -> Iterator[None]:
+def working_alone(directory: Path) -> Iterator[None]:
     """Keep other processes out of the directory, and remove what a killed one left in it."""
     directory.mkdir(parents=True, exist_ok=True)
     with machine_files.JARS_LOCK.inside(directory).open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # the kernel releases it when the process ends, so it never outlives it
-        for partial_download in directory.glob(".download-*"):
+        for partial_download in directory.glob(f"{PARTIAL_PREFIX}*"):
             shutil.rmtree(partial_download, ignore_errors=True)
         yield
 
@@ -129,8 +130,9 @@ def _verify(jar: Jar, path: Path, remedy: str) -> None:
         )
 
 
-def _require_disk_space(directory: Path, missing: list[Jar]) -> None:
-    needed_bytes = sum(jar.size_bytes for jar in missing) + MIN_FREE_BYTES
+def require_disk_space(directory: Path, size_bytes: int) -> None:
+    """Raise NodeError unless the disk has room for a download of this size."""
+    needed_bytes = size_bytes + MIN_FREE_BYTES
     free_bytes = shutil.disk_usage(directory).free
     if free_bytes < needed_bytes:
         raise _disk_full_error(directory, needed_bytes, free_bytes)
@@ -138,16 +140,27 @@ def _require_disk_space(directory: Path, missing: list[Jar]) -> None:
 
 def _disk_full_error(directory: Path, needed_bytes: int, free_bytes: int) -> NodeError:
     return NodeError(
-        f"The disk of {directory} is too full for Cassandra's jars: {needed_bytes // 2**20} MB are needed and "
+        f"The disk of {directory} is too full for Cassandra and its Java: {needed_bytes // 2**20} MB are needed and "
         f"{free_bytes // 2**20} MB are free; make room and try again."
     )
 
 
-def _download_all(missing: list[Jar], directory: Path, console: Console) -> None:
+@contextmanager
+def showing_download(name: str, size_bytes: int, console: Console | None) -> Iterator[Callable[[int], None]]:
+    """Show a progress bar, and yield the function that advances it by a number of bytes."""
     columns = (TextColumn("{task.description}"), BarColumn(), DownloadColumn(), TimeRemainingColumn())
-    with Progress(*columns, console=console) as progress, ThreadPoolExecutor(MAX_CONCURRENT_DOWNLOADS) as pool:
-        task = progress.add_task("Downloading Cassandra", total=sum(jar.size_bytes for jar in missing))
-        jobs = [pool.submit(_download, jar, directory, lambda count: progress.advance(task, count)) for jar in missing]
+    with Progress(*columns, console=console or Console(stderr=True)) as progress:
+        task = progress.add_task(f"Downloading {name}", total=size_bytes)
+        yield lambda count: progress.advance(task, count)
+
+
+def _download_all(missing: list[Jar], directory: Path, console: Console | None) -> None:
+    size_bytes = sum(jar.size_bytes for jar in missing)
+    with (
+        showing_download("Cassandra", size_bytes, console) as advance,
+        ThreadPoolExecutor(MAX_CONCURRENT_DOWNLOADS) as pool,
+    ):
+        jobs = [pool.submit(_download, jar, directory, advance) for jar in missing]
         try:
             for job in as_completed(jobs):
                 job.result()
@@ -159,7 +172,7 @@ def _download_all(missing: list[Jar], directory: Path, console: Console) -> None
 def _download(jar: Jar, directory: Path, advance: Callable[[int], None]) -> None:
     # jgo writes straight to the final name, so it gets a directory of its own: a partial jar never gets into
     # `directory`.
-    with tempfile.TemporaryDirectory(prefix=".download-", dir=directory) as cache:
+    with tempfile.TemporaryDirectory(prefix=PARTIAL_PREFIX, dir=directory) as cache:
         path = _resolve(jar, Path(cache), advance)
         _verify(jar, path, "the registry or something on the way to it changed it; try again from another network")
         path.replace(directory / jar.file_name)

@@ -14,7 +14,7 @@ from store_manager.dao import table_copies as table_rows
 from store_manager.database import connections
 from store_manager.errors import NodeError, StoreError
 from store_manager.hosting.high_availability import member_state
-from store_manager.hosting.node import cluster_file, jars
+from store_manager.hosting.node import cluster_file, downloads
 from store_manager.hosting.node.clusters import DEFAULT_HEAP_MB, DEFAULT_NETWORK, LocalCluster
 from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.hosting.node.supervisor import Supervisor
@@ -117,7 +117,7 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
 def started(cluster: LocalCluster) -> Iterator[None]:
     """Start the nodes, and stop them when the block ends."""
     # Apart from `up`: its progress bar can't be inside another one.
-    jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release), console)
+    downloads.fetch(machine_files.JARS.path, cluster.release, console)
     with showing_steps("Preparing the database") as report:
         cluster.up(report)
     try:

@@ -15,7 +15,7 @@ from store_manager import machine_files, readiness
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import presence
-from store_manager.hosting.node import jars
+from store_manager.hosting.node import downloads
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system import systemd, version_switch
 from store_manager.settings import load, trials
@@ -105,9 +105,7 @@ class Store:
             raise DeploymentInvalid("a unit would not know this terminal's CASSANDRA_HOSTS")
         home = machine_files.HOME.path.resolve()
         release = local_nodes.find_cluster(self._nodes).release
-        jars.fetch(
-            machine_files.JARS.inside(home).path, jars.read_lock_file(release), console
-        )  # here, where its progress shows
+        downloads.fetch(machine_files.JARS.inside(home).path, release, console)  # here, where its progress shows
         systemd.install(systemd.describe(Path.cwd(), home, self._nodes), Path.cwd())
 
     def start_child(self, *options: str) -> None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import machine_files
 from store_manager.errors import StoreError
+from store_manager.hosting.node import java_package
 from store_manager.maintenance.cluster import management, repairs, statuses
 from store_manager.maintenance.cluster.management import Endpoint
 
@@ -31,6 +32,8 @@ def connect(
 
     A machine of `machines invite` reaches only the management of its own node.
     """
+    if management.lacks_java() and (package := java_package.find_pinned()):
+        java_package.fetch(machine_files.JARS.path, package)
     found = statuses.read_status(database)
     addresses = [node.address for node in found.nodes]
     endpoints = [

@@ -66,8 +66,7 @@ def publish(root, commit=None):
     shutil.copytree(_provide_wheels(origin / "requirements-run.lock", python), downloads / "wheels", dirs_exist_ok=True)
     shutil.copytree(_provide_npm_archives(origin), downloads / "npm", dirs_exist_ok=True)
     (downloads / "jars").mkdir(exist_ok=True)
-    for jar in fetch_jars_of(origin):
-        shutil.copyfile(jar, downloads / "jars" / jar.name)
+    subprocess.run(["cp", "--archive", "--update", *fetch_jars_of(origin), downloads / "jars"], check=True)
 
 
 def _git(*arguments):

@@ -84,7 +84,7 @@ def publish(commit=None):
 
 
 def _copy_jars():
-    as_owner(f"mkdir -p .lab/jars && cp --update {DOWNLOADS}/jars/* .lab/jars")
+    as_owner(f"mkdir -p .lab/jars && cp --recursive --update {DOWNLOADS}/jars/* .lab/jars")
 
 
 def _find_container():

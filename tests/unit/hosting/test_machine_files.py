@@ -40,6 +40,7 @@ RELEASED_PATHS = {
     "HOME": ".lab",
     "JARS": ".lab/jars",
     "JARS_LOCK": ".lab/jars/.lock",
+    "JAVA": ".lab/jars/openjdk-{}-{}",
     "CLASS_ARCHIVE": ".lab/jars/classes.jsa",
     "FORMER_CERTIFICATES": ".lab/certificates/{}.until-{}",
     "CLOCK_LOCK": ".lab/.clock.lock",

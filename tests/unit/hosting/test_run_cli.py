@@ -15,7 +15,7 @@ from click.testing import CliRunner
 from store_manager import readiness
 from store_manager.cli import main
 from store_manager.database import connections
-from store_manager.hosting.node import clusters, jars, parent_watch
+from store_manager.hosting.node import clusters, downloads, parent_watch
 from store_manager.hosting.run import clock_guard, scheduled_backups, startup
 from store_manager.hosting.server import main as server
 from store_manager.hosting.system import version_switch
@@ -75,7 +75,7 @@ def steps(home, monkeypatch):
     steps = Mock()
     monkeypatch.chdir(home)
     monkeypatch.delenv("CASSANDRA_HOSTS", raising=False)
-    monkeypatch.setattr(jars, "fetch", lambda *_, **__: [])
+    monkeypatch.setattr(downloads, "fetch", Mock())
     monkeypatch.setattr(clusters.LocalCluster, "up", lambda *_: None)
     monkeypatch.setattr(server, "find_address", lambda *_: None)
     monkeypatch.setattr(server, "serve", lambda *_: None)

@@ -279,7 +279,7 @@ def systemd(folder, monkeypatch):
         program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{programs}:{os.environ['PATH']}")
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    monkeypatch.setattr(launcher.jars, "fetch", lambda *_: None)
+    monkeypatch.setattr(launcher.downloads, "fetch", lambda *_: None)
     monkeypatch.setattr(launcher.presence, "is_ready", lambda _: (started / units.NAME).exists())
     monkeypatch.setattr(owner_links, "create", lambda settings: f"{settings.store_url}/sign-in#secret")
     return lambda: log.read_text().splitlines()

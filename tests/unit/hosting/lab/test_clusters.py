@@ -16,7 +16,7 @@ from click.testing import CliRunner
 from store_manager.cli import main
 from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
-from store_manager.hosting.node import clusters, jars, processes
+from store_manager.hosting.node import clusters, downloads, processes
 from tests.support.plugins.skips import needs_loopback_network
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ NETWORK = "127.0.77"
 
 @pytest.fixture(autouse=True)
 def _nothing_is_downloaded_or_started(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(jars, "fetch", lambda *_: pytest.fail("jars were downloaded"))
+    monkeypatch.setattr(downloads, "fetch", lambda *_: pytest.fail("jars were downloaded"))
     monkeypatch.setattr(processes, "spawn", lambda *_: pytest.fail("a process was started"))
 
 
