@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from store_manager.hosting.node.nodes import MODEST_INLINING
 from store_manager.schema.agreements import require_agreement
 
 if TYPE_CHECKING:
@@ -46,8 +47,7 @@ DISPOSABLE = (*NO_SYSTEM_FLUSH, *NO_MBEANS, *NO_FSYNC, *NO_THREAD_NAMES)
 
 LONG_LIVED = (
     "-XX:TieredStopAtLevel=4",
-    *("-XX:MaxInlineLevel=3", "-XX:FreqInlineSize=50", "-XX:InlineSmallCode=500"),
-    *("-XX:LoopUnrollLimit=0", "-XX:-DoEscapeAnalysis"),
+    *MODEST_INLINING,
     *("-Xms512M", "-Xmn192M"),
 )
 """Java's second compiler works too, but inlines little, and garbage is collected less often.

@@ -98,6 +98,7 @@ def test_nodes_use_the_first_compiler_alone_unless_asked_otherwise(tmp_path: Pat
     optimizing = Cluster(tmp_path, 1, production_jit=True).nodes[0]
     differing = set(quick.command(Path("/java"), JARS)) - set(optimizing.command(Path("/java"), JARS))
     assert "-XX:TieredStopAtLevel=1" in differing
+    assert "-XX:MaxInlineLevel=3" in optimizing.command(Path("/java"), JARS)
 
 
 def test_a_node_uses_the_archive_of_its_classes_where_there_is_one(tmp_path: Path) -> None:
