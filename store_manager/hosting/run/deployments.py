@@ -13,7 +13,7 @@ What only some shops need is imported late, to save memory. `upgrade.trial_run` 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, nullcontext
 from typing import TYPE_CHECKING
 
 import click
@@ -23,7 +23,7 @@ from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network import presence
 from store_manager.hosting.node.errors import MachineStopped
-from store_manager.hosting.run import clock_guard, local_nodes
+from store_manager.hosting.run import clock_guard, local_nodes, paxos_compaction
 from store_manager.maintenance.cluster import replication
 from store_manager.schema import fences
 from store_manager.schema.errors import MigrationChanged, NodeAway
@@ -112,6 +112,10 @@ class Deployment(ABC):
 
     def prepare_to_serve(self, settings: Settings) -> None:  # noqa: B027
         """Do the last steps before the server starts. The nodes run, and the schema is synchronized."""
+
+    def compacting(self, settings: Settings) -> AbstractContextManager[None]:  # noqa: ARG002
+        """Look after the nodes' Paxos table while the store serves, unless that keeps Cassandra's defaults."""
+        return nullcontext()
 
     def is_auditor(self) -> bool:
         """Tell whether this machine runs the scheduled audit now."""
@@ -264,6 +268,10 @@ class SingleMachine(LocalNodes):
         """First reset the derived data, if the clock went back."""
         clock_guard.reset_after_rollback(self._watch, settings)
         super().prepare_to_serve(settings)
+
+    def compacting(self, settings: Settings) -> AbstractContextManager[None]:
+        """Look after the table of this machine's node."""
+        return paxos_compaction.scheduled(local_nodes.find_cluster_to_start(1), settings)
 
     def find_clock_watch(self) -> Watch | None:
         """Return the watch, unless the sales of a wrong time may be those of another machine."""

@@ -21,7 +21,7 @@ from structlog.testing import capture_logs
 
 from store_manager import log_sentences
 
-WITHOUT_DATABASE = ("imports", "health", "commands", "log_events")
+WITHOUT_DATABASE = ("imports", "health", "commands", "nodes", "log_events")
 ON_CASSANDRA = ("audit", "tills")
 """The modules of this folder that have producers."""
 
