@@ -15,6 +15,7 @@ from store_manager.app import roles_of
 from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models.access_keys import LASTING
 from store_manager.services.access import callers, first_key, leaks, roles, staff
 from store_manager.services.access import keys as access_keys
 from store_manager.services.shop import locations
@@ -85,7 +86,10 @@ def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
     name = _check(name, role, roles.of_keys(roles_of(settings)))
     with _connected(settings):
         upgrades.require_servable()
+        was_open = not any(key.kind in LASTING for key in access_keys.list_all())
         new = access_keys.create(name, role, days, _read_limit(named))
+    if was_open:  # a running server must ask for a key before anybody is told that it does
+        callers.await_servers()
     click.echo(
         f"{name} has access as {_describe_access(new.key)} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True
     )
@@ -163,15 +167,19 @@ def revoke(key: str, *, cascade: bool) -> None:
     The name's signed-in browsers are signed out, too. People with a PIN are removed in the back office.
     """
     with _connected(load()):
-        found = [one for one in access_keys.list_all() if key in (str(one.key_id), one.name)]
-        valid, (made, people) = [one for one in found if not one.revoked_at], leaks.find_suspects(found)
+        valid = [one for one in access_keys.list_all() if key in (str(one.key_id), one.name) and not one.revoked_at]
+        for one in valid:
+            access_keys.revoke(one)
+        ids = leaks.find_ids(key)
+        made, people = leaks.revoke_suspects(ids) if cascade else leaks.find_suspects(ids)
         if not (valid or made or people):
             raise click.ClickException(f"No key has the id or the name {key}; `store-manager keys list` shows all")
+        if valid or cascade:
+            callers.await_servers()
         for one in valid + made if cascade else valid:
-            access_keys.revoke(one)
             click.echo(f"Revoked {one.key_id} ({one.kind.lower()}) of {one.name}.")
         if cascade:
-            _remove_pins(people)
+            _report_pins(people)
         elif made or people:
             click.echo("These may have been made with it, and still work. To revoke them, repeat with --cascade:")
             for one in made:
@@ -180,9 +188,8 @@ def revoke(key: str, *, cascade: bool) -> None:
                 click.echo(f"  the PIN of {member.name} ({member.role})")
 
 
-def _remove_pins(people: list[StaffMember]) -> None:
+def _report_pins(people: list[StaffMember]) -> None:
     for member in people:
-        staff.remove_pin(member.staff_id)
         click.echo(f"Removed the PIN of {member.name} ({member.role}).")
     members = staff.list_all()
     if people:

@@ -51,7 +51,7 @@ def insert(key: AccessKey, ttl_s: int) -> bool:
     Consistency: LWT. Safe to send again. Partition: the only one.
     """
     key.scope = ALL
-    return conditional.apply(lambda: _INSERT.run(key, ttl=ttl_s), lambda: _find(key.key_id) is not None)
+    return conditional.apply(lambda: _INSERT.run(key, ttl=ttl_s), lambda: find(key.key_id) is not None)
 
 
 def revoke(key: AccessKey, at: datetime, ttl_s: int) -> bool:
@@ -61,7 +61,7 @@ def revoke(key: AccessKey, at: datetime, ttl_s: int) -> bool:
     """
     return conditional.apply(
         lambda: _REVOKE.run(key, revoked_at=at, ttl=ttl_s, if_digest=key.digest),
-        lambda: (row := _find(key.key_id)) is not None and row.revoked_at is not None,
+        lambda: (row := find(key.key_id)) is not None and row.revoked_at is not None,
     )
 
 
@@ -75,7 +75,7 @@ def exchange(key: AccessKey, successor: AccessKey, ttl_s: int) -> bool:
     kept = {name: UNSET_VALUE for name in _EXCHANGED if getattr(successor, name) is None}
     return conditional.apply(
         lambda: _EXCHANGE.run(successor, key_id=key.key_id, ttl=ttl_s, if_digest=key.digest, **kept),
-        lambda: (row := _find(key.key_id)) is not None and row.digest == successor.digest,
+        lambda: (row := find(key.key_id)) is not None and row.digest == successor.digest,
     )
 
 
@@ -86,7 +86,7 @@ def set_session(device: AccessKey, changed: AccessKey) -> bool:
     """
     return conditional.apply(
         lambda: _SET_SESSION.run(changed, if_digest=device.digest, if_session_digest=device.session_digest),
-        lambda: (row := _find(device.key_id)) is not None and row.session_digest == changed.session_digest,
+        lambda: (row := find(device.key_id)) is not None and row.session_digest == changed.session_digest,
     )
 
 
@@ -95,8 +95,12 @@ def delete(key: AccessKey) -> bool:
 
     Consistency: LWT on the digest. Safe to send again. Partition: the only one.
     """
-    return conditional.apply(lambda: _DELETE.run(key, if_digest=key.digest), lambda: _find(key.key_id) is None)
+    return conditional.apply(lambda: _DELETE.run(key, if_digest=key.digest), lambda: find(key.key_id) is None)
 
 
-def _find(key_id: UUID) -> AccessKey | None:
+def find(key_id: UUID) -> AccessKey | None:
+    """Return a key, or None.
+
+    Consistency: SERIAL. Idempotent. Partition: the only one.
+    """
     return _FIND.one(key_id=key_id, level=conditional.SERIAL)

@@ -85,7 +85,7 @@ def admit(
             raise DatabaseUnavailable(outage.message, alarm=outage.code)
         # The connector's own reason names the nodes, and a caller without a key gets this response, too.
         raise DatabaseUnavailable("The database has not responded yet, so no access key can be checked.")
-    if not keys.are_needed:
+    if keys.is_open():
         return True
     caller = _identify(context)
     callers.set_caller(caller)

@@ -69,3 +69,8 @@ class AccessKey(StoreModel):
     session_ends_at = hidden(columns.DateTime())
     pin_id = hidden(columns.UUID())
     """Of a DEVICE: the PIN with which that session began."""
+    lineage = hidden(columns.Set(columns.UUID))
+    """Its own id, and those of all keys that it came from, also through people. Empty if it is older than 2.0.
+
+    The whole line is stored, because the rows of links and sessions expire.
+    """

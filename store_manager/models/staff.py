@@ -53,6 +53,8 @@ class StaffMember(StoreModel):
     """Set when the recovery code is first used."""
     created_at = shown(columns.DateTime(), "When the person was added, UTC", nullable=False)
     removed_at = hidden(columns.DateTime())
+    lineage = hidden(columns.Set(columns.UUID))
+    """The keys that have added or changed the person, with their own `AccessKey.lineage`."""
     locations = writable(
         columns.Set(columns.Text),
         "The only locations at which the person may work; empty for all",

@@ -47,8 +47,11 @@ if TYPE_CHECKING:
     from store_manager.models.access_keys import AccessKey
     from store_manager.models.staff import StaffMember
 
-REFRESH_S = 5.0
-"""How often each process reads the keys."""
+REFRESH_S = 4.0
+"""How long each process waits between two reads of the keys. No setting changes it."""
+
+MAX_AGE_S = 5.0
+"""After this time, every process that reaches the database knows of a change of the keys."""
 
 PREFIX = "smk_"
 """Begins every secret, so that people, and programs that look for published secrets, recognise one."""
@@ -206,15 +209,19 @@ class AccessKeys:
     """The keys of the store, as this process last read them.
 
     With `is_open`, nobody needs a key as long as none was ever made: for a service that only this machine reaches.
+    With `is_shared`, other processes serve the same store, and may change its keys.
     """
 
-    def __init__(self, *, is_open: bool) -> None:
+    def __init__(self, *, is_open: bool, is_shared: bool = False) -> None:
+        self._is_shared = is_shared
         self.are_known = False
         self.are_needed = not is_open
         self._keys: dict[str, _Held] = {}
         """By the digests of their secrets."""
         self._reading = threading.Lock()
         self._began_s = 0.0
+        self._known_s = 0.0
+        """When the last successful read began."""
         self._has_failed = False
 
     def hold(self, keys: Iterable[AccessKey], members: Iterable[StaffMember] = ()) -> None:
@@ -236,6 +243,23 @@ class AccessKeys:
         with suppress(DatabaseUnavailable):
             self.read()
 
+    def is_open(self) -> bool:
+        """Tell whether callers need no key. If the regular read is late, this reads the keys first."""
+        if not self.are_needed and self._is_outdated():
+            with suppress(DatabaseUnavailable), self._reading:
+                if self._is_outdated():
+                    self._read()
+        return not self.are_needed
+
+    def _is_outdated(self) -> bool:
+        """Tell whether a read is due. While reads fail, callers don't wait for one."""
+        return self._is_shared and not self._has_failed and time.monotonic() - self._known_s >= MAX_AGE_S
+
+    def await_other_processes(self) -> None:
+        """Return once the other processes heed what this one has just changed."""
+        if self._is_shared:
+            await_servers()
+
     def _read(self) -> None:
         self._began_s = time.monotonic()
         try:
@@ -247,6 +271,7 @@ class AccessKeys:
             self._has_failed = True
             raise
         self._has_failed = False
+        self._known_s = self._began_s
 
     def are_made(self) -> bool:
         """Tell whether anybody was ever let in: by a key or a link, also by one that has ended not long ago."""
@@ -285,6 +310,11 @@ class AccessKeys:
             if digest not in self._keys and self._began_s < asked_s:
                 self._read()
         return self._keys.get(digest)
+
+
+def await_servers() -> None:
+    """Return once every process that reaches the database heeds what was changed before this call."""
+    time.sleep(MAX_AGE_S)
 
 
 def device_not_enrolled_error() -> DeviceNotEnrolled:

@@ -20,7 +20,7 @@ from store_manager.errors import (
 )
 from store_manager.models.access_keys import DEVICE, ENROLMENT, KEY, LASTING, LINK, SESSION, AccessKey
 from store_manager.models.changes import ACCESS_KEY, CREATED, REVOKED, Change
-from store_manager.services.access import callers, pins
+from store_manager.services.access import callers, makers, pins
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
 from store_manager.services.text import normalization
@@ -128,12 +128,13 @@ def sign_in_link_spent_error() -> SignInLinkSpent:
 
 
 def insert(kind: str, name: str, role: str | None, ends_at: datetime, locations: Collection[str] = ()) -> NewKey:
-    """Make a key of any kind. Raises RequestInvalid for a name that is reserved."""
+    """Make a key of any kind. Raises RequestInvalid for a reserved name, AccessKeyNeeded for a revoked caller."""
     callers.require_usable_name(name)
     code = pins.make_code(CODE_LENGTH) if kind in (LINK, ENROLMENT) else None
     secret, maker = read_link_secret(code) if code else callers.make_secret(), callers.caller()
+    key_id = uuid4()
     key = AccessKey(
-        key_id=uuid4(),
+        key_id=key_id,
         kind=kind,
         name=name,
         role=role,
@@ -142,8 +143,12 @@ def insert(kind: str, name: str, role: str | None, ends_at: datetime, locations:
         created_by=None if maker is None else maker.name,
         ends_at=ends_at,
         locations=set(locations),
+        lineage=makers.read_lineage(key_id),
     )
     save_new(key)
+    if makers.read().is_revoked:
+        revoke(key)
+        raise callers.access_key_needed_error()
     return NewKey(key, secret, code)
 
 
@@ -205,7 +210,7 @@ def remove(key: AccessKey) -> None:
 
 
 def revoke(key: AccessKey) -> None:
-    """Revoke a key, if it was not revoked before. Every process heeds it within seconds.
+    """Revoke a key, if it was not revoked before. Every process heeds it within `callers.MAX_AGE_S`.
 
     Raises AccessKeyNotFound if it is gone.
     """

@@ -31,7 +31,7 @@ from store_manager.errors import (
 from store_manager.models.changes import CHANGED, CREATED, DELETED, LOCKED, RECOVERED, STAFF, UNLOCKED, Change
 from store_manager.models.locations import ALL
 from store_manager.models.staff import MAX_PIN_ATTEMPTS, StaffMember
-from store_manager.services.access import callers, pins
+from store_manager.services.access import callers, makers, pins
 from store_manager.services.access.roles import OWNER
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
@@ -76,8 +76,7 @@ def create(name: str, role: str, pin: str, locations: Collection[str] = ()) -> S
         staff_id=uuid4(), name=name, role=role, locations=set(locations), created_at=clocks.now(), **_new_pin(pin)
     )
     details = f"role: {role}" + (f"; locations: {_write_limit(new)}" if locations else "")
-    _save(lambda _: new, _listed_as(CREATED, details))
-    return new
+    return _grant(lambda _: new, _listed_as(CREATED, details))
 
 
 def create_first_owner(name: str, pin: str) -> Recoverable:
@@ -104,7 +103,7 @@ def change(staff_id: UUID, given: dict[str, Any], require_role: Callable[[str, C
         values |= _new_pin(given["pin"])
     if "pin" in given or given.get("role", OWNER) != OWNER:  # a thief of the old PIN may have made the code
         values |= _NO_RECOVERY_CODE
-    return _update(staff_id, values, require_role, _describe_edit)
+    return _grant(partial(_with_values, staff_id, values, require_role), _describe_edit)
 
 
 def _describe_edit(before: StaffMember, after: StaffMember) -> Change | None:
@@ -227,12 +226,33 @@ def _pick(members: list[StaffMember], staff_id: UUID) -> StaffMember:
 def _update(
     staff_id: UUID, values: dict[str, Any], require_role: Callable[[str, Collection[str]], None], describe: Describe
 ) -> StaffMember:
-    def decide(members: list[StaffMember]) -> StaffMember:
-        member = _pick(members, staff_id)
-        require_role(member.role, member.locations)
-        return member.replace(**values)
+    return _save(partial(_with_values, staff_id, values, require_role), describe)
 
-    return _save(decide, describe)
+
+def _with_values(
+    staff_id: UUID,
+    values: dict[str, Any],
+    require_role: Callable[[str, Collection[str]], None],
+    members: list[StaffMember],
+) -> StaffMember:
+    member = _pick(members, staff_id)
+    require_role(member.role, member.locations)
+    return member.replace(**values)
+
+
+def _grant(decide: Callable[[list[StaffMember]], StaffMember], describe: Describe) -> StaffMember:
+    """Save a person whose access now comes from the caller. Raises `AccessKeyNeeded` if the caller was revoked."""
+    lineage = makers.read_lineage()
+
+    def add_lineage(members: list[StaffMember]) -> StaffMember:
+        decided = decide(members)
+        return decided.replace(lineage=lineage.union(decided.lineage))
+
+    member = _save(add_lineage, describe)
+    if makers.read().is_revoked:
+        remove_pin(member.staff_id)
+        raise callers.access_key_needed_error()
+    return member
 
 
 def _update_with_same_pin(

@@ -110,6 +110,8 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
 ) -> None:
     monkeypatch.setattr(connections, "connect", lambda _: create_autospec(Database, instance=True))
 
+    monkeypatch.setattr(callers, "await_servers", lambda: None)
+
     def run(*verb: str) -> Any:
         done = CliRunner().invoke(main, ["keys", *verb])
         app.extensions[EXTENSION].keys.read()
@@ -144,9 +146,9 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
     hire("Ann", "clerk", other)
     client.patch(f"/staff/{hire('Bob', 'clerk', other)}", json={"pin": "1470"}, headers=bearer(child))
     eve = hire("Eve", "owner", child)
-    callers.set_caller(callers.Caller("Eve", "owner", uuid4()))  # signed in by her PIN
+    callers.set_caller(callers.Caller("Eve", "owner", uuid4(), UUID(eve)))  # signed in by her PIN
     staff.change(UUID(eve), {"name": "Zed"}, lambda *_: None)
-    callers.set_caller(callers.Caller("Zed", "owner", uuid4()))
+    callers.set_caller(callers.Caller("Zed", "owner", uuid4(), UUID(eve)))
     by_eve = access_keys.create("back door", "owner").secret
     callers.set_caller(None)
     assert "the PIN of Zed (owner)" in run("revoke", "Marie").stdout

@@ -18,6 +18,8 @@ _LINES = Path(__file__).with_name("schema_of_1_5.txt").read_text().splitlines()[
 SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)}
 
 WAITING = {
+    "access_keys": {"lineage"},
+    "staff": {"lineage"},
     "stocks": {"amount", "cost_named"},
     "stock_ledger": {"amount", "cost_named"},
     "orders": {

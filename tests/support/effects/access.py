@@ -35,6 +35,16 @@ def create_link(shop):
     return Call("/keys/links", {"name": "Ada", "role": "clerk"}, vary, read="/keys", headers=as_owner(shop))
 
 
+@case("revoke_key")
+def revoke_key(shop):
+    owner = as_owner(shop)
+    leaked = shop.client.post("/keys", json={"name": "Ada", "role": "owner"}, headers=owner).json
+    shop.client.post(
+        "/keys", json={"name": "Eve", "role": "clerk"}, headers={"Authorization": f"Bearer {leaked['secret']}"}
+    )
+    return Call(f"/keys/{leaked['key_id']}", vary={"?cascade": "true"}, read="/keys", headers=owner)
+
+
 @case("sign_in")
 def sign_in(shop):
     as_owner(shop)

@@ -34,13 +34,13 @@ export function Keys() {
     setAdding("");
     valid.reload();
   }
-  /** @param {Schema<"AccessKey">} key */
-  async function revoke({ key_id, name }) {
-    const question = { title: t("revoke_what", { name }), text: t("revoke_key_text") };
+  /** @param {Schema<"AccessKey">} key @param {boolean} cascade */
+  async function revoke({ key_id, name }, cascade) {
+    const question = { title: t("revoke_what", { name }), text: t(cascade ? "revoke_leaked_text" : "revoke_key_text") };
     if (await confirm({ ...question, action: t("revoke"), isDanger: true })) {
-      await call("DELETE", "/keys/{key_id}", { path: { key_id } });
+      await call("DELETE", "/keys/{key_id}", { path: { key_id }, query: { cascade } });
       notify(t("revoked", { name }));
-      await valid.reload();
+      await (cascade ? location.reload() : valid.reload()); // the people and the devices may have changed too
     }
   }
   /** @param {Schema<"AccessKey">} key */
@@ -48,7 +48,12 @@ export function Keys() {
     h(
       ActionMenu,
       { name: texts("list")("actions_of", { name: key.name }) },
-      h(Action, { run: () => revoke(key), class: "danger", "aria-label": `${t("revoke")} ${key.name}` }, t("revoke")),
+      h(
+        Action,
+        { run: () => revoke(key, false), class: "danger", "aria-label": `${t("revoke")} ${key.name}` },
+        t("revoke"),
+      ),
+      h(Action, { run: () => revoke(key, true), class: "danger" }, t("revoke_leaked")),
     );
   const buttons = [opener(t("add_key"), () => setAdding("key")), opener(t("add_link"), () => setAdding("link"))];
   return h(
