@@ -64,8 +64,13 @@ def list_items(order: Order) -> list[open_items.Item]:
 
 def list_items_by_order(card_id: UUID) -> dict[UUID, list[open_items.Item]]:
     """Return the charges of each order to an account, as they stand now. The oldest come first."""
+    return group_items_by_order(gift_cards.history(card_id))
+
+
+def group_items_by_order(history: list[CardOperation]) -> dict[UUID, list[open_items.Item]]:
+    """Return what `list_items_by_order` does, from an account's history."""
     by_order: dict[UUID, list[open_items.Item]] = {}
-    for item in open_items.derive(gift_cards.history(card_id)).items:
+    for item in open_items.derive(history).items:
         if item.source.order_id:
             by_order.setdefault(item.source.order_id, []).append(item)
     return by_order

@@ -43,7 +43,7 @@ from store_manager.services.requests import outcomes, till_notes
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
     from datetime import datetime
     from decimal import Decimal
 
@@ -198,8 +198,16 @@ def balance(card_id: UUID) -> Decimal:
 
 def history(card_id: UUID, *, serial: bool = False) -> list[CardOperation]:
     """Return the operations that make up the balance, newest first."""
-    found = card_rows.list_operations(card_id, serial=serial)
-    return sorted((one for one in found if not one.undone), key=attrgetter("at"), reverse=True)
+    return _to_history(card_rows.list_operations(card_id, serial=serial))
+
+
+def read_histories(card_ids: Iterable[UUID]) -> dict[UUID, list[CardOperation]]:
+    """Return the `history` of each of these cards, by few statements."""
+    return {card_id: _to_history(found) for card_id, found in card_rows.list_operations_of_cards(card_ids).items()}
+
+
+def _to_history(operations: list[CardOperation]) -> list[CardOperation]:
+    return sorted((one for one in operations if not one.undone), key=attrgetter("at"), reverse=True)
 
 
 def require_as_approved(card_id: UUID) -> None:

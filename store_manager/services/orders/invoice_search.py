@@ -87,6 +87,7 @@ def _select(listed: list[Invoice], filters: Filters, reader: shown_invoices.Read
     if filters.user_id:
         of_customer = {order_id for order_id, order in orders.items() if order.head.user_id == filters.user_id}
         listed = [invoice for invoice in listed if invoice.order_id in of_customer]
+    reader.read_accounts(orders[invoice.order_id] for invoice in listed if invoice.order_id in orders)
     shown = [reader.read_dues(invoice, orders.get(invoice.order_id)) for invoice in listed]
     if filters.unpaid or filters.overdue:  # a cancellation makes nothing due
         shown = list(filter(filters.accepts_dues, shown))

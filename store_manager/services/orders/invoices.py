@@ -475,9 +475,22 @@ def list_of_order(order_id: UUID) -> list[Invoice]:
 
 def find_cancellation(invoice: Invoice, *, serial: bool = False) -> Invoice | None:
     """Return the document that has cancelled this one, if any."""
-    next_slot = slot_of(invoice.entry, (invoice.revision or 0) + 1)
+    next_slot = _slot_after(invoice)
     later = (read_marked(mark) for mark in list_marks(invoice.order_id, serial=serial) if mark.slot == next_slot)
     return next((one for one in later if one.is_cancellation and one.corrects == invoice.number), None)
+
+
+def _slot_after(invoice: Invoice) -> int:
+    return slot_of(invoice.entry, (invoice.revision or 0) + 1)
+
+
+def select_cancelled(documents: Sequence[Invoice]) -> set[str]:
+    """Return the numbers of those documents that were cancelled. Only one with a later pin costs statements."""
+    pinned = {
+        (pin.order_id, pin.entry) for pin in invoice_rows.list_pins_of_orders({one.order_id for one in documents})
+    }
+    doubtful = [one for one in documents if not one.is_cancellation and (one.order_id, _slot_after(one)) in pinned]
+    return {one.number for one, cancellation in parallel.read_each(find_cancellation, doubtful) if cancellation}
 
 
 def find_latest(order_id: UUID, *, serial: bool = False) -> dict[int, Mark]:

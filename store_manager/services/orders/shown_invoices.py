@@ -14,7 +14,7 @@ and a later sale B of 20, each with its own invoice:
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
@@ -23,12 +23,12 @@ from store_manager.errors import NotFound, field_error
 from store_manager.models.gift_cards import ACCOUNT
 from store_manager.models.invoices import CREDIT_NOTE, INVOICE, PaymentStatus
 from store_manager.money import ZERO
-from store_manager.services.money import accounts
+from store_manager.services.money import accounts, gift_cards
 from store_manager.services.orders import invoices, money_taken
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
     from datetime import date, tzinfo
     from decimal import Decimal
     from uuid import UUID
@@ -72,6 +72,12 @@ class Reader:
         self._timezone = timezone
         self._today = clocks.day_of(clocks.now(), timezone)
         self._charges_by_account: dict[UUID, dict[UUID, list[open_items.Item]]] = {}
+
+    def read_accounts(self, orders: Iterable[Order]) -> None:
+        """Read together the accounts to which these orders were charged."""
+        card_ids = {card_id for order in orders if (card_id := _find_account([order]))}
+        for card_id, history in gift_cards.read_histories(card_ids - self._charges_by_account.keys()).items():
+            self._charges_by_account[card_id] = accounts.group_items_by_order(history)
 
     def read_dues(self, invoice: Invoice, order: Order | None) -> ShownInvoice:
         """Return an invoice as it stands unless it was cancelled. `order` is that of its first sale."""
@@ -172,13 +178,13 @@ def list_sales_to_pay(number: str, user_id: UUID) -> list[UUID]:
 
 def mark_cancelled(found: Sequence[ShownInvoice]) -> list[ShownInvoice]:
     """Return the same documents, with nothing due on those that were cancelled."""
-
-    def mark(shown: ShownInvoice) -> ShownInvoice:
-        if shown.invoice.is_cancellation or invoices.find_cancellation(shown.invoice) is None:
-            return shown
-        return replace(shown, payment_status=PaymentStatus.CANCELLED, amount_due=ZERO, amount_overdue=ZERO)
-
-    return [marked for _, marked in parallel.read_each(mark, found)]
+    cancelled = invoices.select_cancelled([shown.invoice for shown in found])
+    return [
+        ShownInvoice(shown.invoice, shown.user_id, PaymentStatus.CANCELLED)
+        if shown.invoice.number in cancelled
+        else shown
+        for shown in found
+    ]
 
 
 def show(invoice: Invoice, timezone: tzinfo) -> ShownInvoice:

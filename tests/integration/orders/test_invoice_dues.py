@@ -1,10 +1,12 @@
 """What is due of each invoice, the filters of their list, and who waits for one."""
 
 from datetime import date, datetime, timedelta
+from unittest.mock import Mock
 
 import pytest
 
 from store_manager import clocks
+from store_manager.http import metrics
 from store_manager.services.orders import uninvoiced_customers
 from store_manager.services.requests import paging
 from tests.support.shop.invoices import BUYER, invoicing_shop
@@ -204,3 +206,18 @@ def test_a_customer_waits_until_each_sale_of_the_month_has_an_invoice(trader, to
     assert waiting() == []
     trader.post(f"/invoices/{number}/cancellation", {})
     assert waiting() == [[2, "46.00"]]
+
+
+@pytest.mark.parametrize("path", ["/invoices?unpaid=true&limit=100", "/users/reports/debts"])
+def test_further_debtors_cost_a_list_no_statement_each(api, request, monkeypatch, path):
+    def add_debtors(number):
+        for trader in (Trader(api.app, request.getfixturevalue("_shop")) for _ in range(number)):
+            trader.call("PUT", trader.path, limit=100)
+            issue(trader, trader.buy(1))
+        trader.get(path)  # this makes the sums of the journal
+        trader.get(path)
+        return count_request.call_args.kwargs["statements"]
+
+    monkeypatch.setattr(metrics, "count_request", count_request := Mock())
+    before = add_debtors(1)
+    assert add_debtors(12) - before < 12
