@@ -27,8 +27,16 @@ def read() -> tuple[list[StaffMember], int | None]:
 
     Consistency: SERIAL. A stale read could let in a person who was removed. Idempotent. Partition: the only one.
     """
-    rows = _LIST.all(level=conditional.SERIAL)
+    rows = list_with_removed()
     return [row for row in rows if row.removed_at is None], rows[0].version if rows else None
+
+
+def list_with_removed() -> list[StaffMember]:
+    """Return everybody who has ever worked in the shop.
+
+    Consistency: SERIAL. Idempotent. Partition: the only one.
+    """
+    return _LIST.all(level=conditional.SERIAL)
 
 
 def find(staff_id: UUID) -> StaffMember | None:

@@ -8,7 +8,7 @@ A sale price or a promotion that has ended since the sale gets a flag too, unles
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -20,7 +20,7 @@ from store_manager.models.order_money import Entry, EntryKind, Flag, FlagKind
 from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
-from store_manager.services.access import callers
+from store_manager.services.access import callers, removals
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import card_bookings, gift_cards, journal, methods, shifts
@@ -72,6 +72,7 @@ class OfflineSale:
     location: str | None = None
     is_locked: bool = False
     slip_number: str | None = None
+    origin: removals.Origin = field(default_factory=removals.Origin)
 
 
 class Rights(NamedTuple):
@@ -100,7 +101,7 @@ def attribute_sale(sold_by: str | None, sender: Rights) -> Rights:
 
 def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     """Return the PENDING order of an offline sale, with its planned payments and the flags that are known so far."""
-    flags: list[Flag] = []
+    flags = list(_flag_removals(sale.origin))
     stamp = _make_stamp(sale, now, flags)
     basket = replace(sale.basket, location=_choose_location(sale.location, stamp.location, flags))
     basket = offline_quotes.apply(basket, now, flags)
@@ -129,6 +130,14 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
         flags += _flag_missing_methods(payments)
     terms = replace(order.terms, received_at=now, flags=tuple(flags), slip_number=sale.slip_number)
     return baskets.Draft(payment_entries.as_sale(order, payments, terms), found)
+
+
+def _flag_removals(origin: removals.Origin) -> Iterator[Flag]:
+    """Yield a flag if the seller has been removed, and one if the device has been revoked."""
+    if seller := removals.find_of_seller(origin):
+        yield Flag(FlagKind.SELLER_REMOVED, expected=_write_time(seller.at), actual=seller.name)
+    if device := removals.find_of_device(origin):
+        yield Flag(FlagKind.DEVICE_REVOKED, expected=_write_time(device.at), actual=device.name)
 
 
 def _flag_unknown_cards(order: Order) -> Iterator[Flag]:

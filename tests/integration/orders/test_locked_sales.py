@@ -6,8 +6,10 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
+from store_manager.dao import metadata as metadata_rows
 from store_manager.models.orders import number_of
 from store_manager.services.requests.idempotency_keys import derive_id
+from store_manager.services.system import restores
 from tests.support.shop.staff import Team, reopen
 
 
@@ -55,6 +57,51 @@ def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team
 
     ends_at = datetime.fromisoformat(team.owner.get("/session").json["ends_at"])
     assert timedelta(hours=11) < ends_at - clocks.system_time() <= timedelta(hours=12)
+
+
+def flags_of(team, sale, session=None):
+    """Send a sale, with the ids of the session in which it was made. Return the kind and the name of each flag."""
+    headers = {"Till-Seller": session["staff_id"], "Till-Device": session["device_id"]} if session else {}
+    booked = team.owner.post("/sales", json=sale, headers=headers).json
+    listed = [order["order_id"] for order in team.owner.get("/sales/flagged").json["orders"]]
+    assert listed == [booked["order_id"]] * bool(booked["flags"])
+    team.owner.post(f"/orders/{booked['order_id']}/review")
+    return [(flag["kind"], flag["actual"]) for flag in booked["flags"]]
+
+
+def test_a_sale_of_a_removed_seller_or_a_revoked_device_is_flagged_whatever_its_time(team):
+    backdated = (clocks.system_time() - timedelta(hours=5)).isoformat()
+    sale = sale_of(team.product(20)) | {"sold_at": backdated, "sold_by": "Zoé"}
+    session = team.till_of(team.add("Zoé", "manager")).get("/session").json
+    assert flags_of(team, sale, session) == flags_of(team, sale) == []
+
+    team.owner.delete(f"/staff/{session['staff_id']}")
+    assert flags_of(team, sale, session) == [("SELLER_REMOVED", "Zoé")]
+    assert flags_of(team, sale) == [("SELLER_REMOVED", "Zoé")], "a till of 1.5.0 sends only the name"
+
+    team.add("Zoé")
+    team.owner.delete(f"/devices/{session['device_id']}")
+    assert flags_of(team, sale, session) == [("SELLER_REMOVED", "Zoé"), ("DEVICE_REVOKED", "Till")]
+    assert flags_of(team, sale) == [], "the name is now that of a colleague"
+
+    refused = team.owner.post("/sales", json=sale, headers={"Till-Device": "front"})
+    assert (refused.status_code, refused.json["errors"][0]["param"]) == (400, "Till-Device")
+
+
+def test_a_revoked_key_flags_its_sales_unless_a_restore_has_revoked_it(team, request):
+    request.addfinalizer(lambda: metadata_rows.record(restores.RESTORED, ""))
+    sale = sale_of(team.product()) | offline()
+    key_ids = {
+        name: team.owner.post("/keys", json={"name": name, "role": "clerk"}).json["key_id"] for name in ("Van", "Stall")
+    }
+    team.owner.delete(f"/keys/{key_ids['Van']}")
+    backup_began_at = clocks.now()
+    assert flags_of(team, sale | {"sold_by": "Stall"}) == []
+
+    team.owner.delete(f"/keys/{key_ids['Stall']}")
+    restores.record(backup_began_at)
+    assert flags_of(team, sale | {"sold_by": "Van"}) == [("SELLER_REMOVED", "Van")]
+    assert flags_of(team, sale | {"sold_by": "Stall"}) == []
 
 
 def test_the_number_of_a_slip_finds_a_sale_whose_first_attempt_failed(team):

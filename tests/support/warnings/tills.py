@@ -11,6 +11,7 @@ from store_manager.services.shop import presets, shop
 from store_manager.services.system import restores
 from store_manager.services.till_records import seals
 from tests.support.database import keyspaces
+from tests.support.shop.staff import Team, reopen
 from tests.support.shop.tills import TillClient
 from tests.support.waiting import until
 from tests.support.warnings import produces
@@ -62,6 +63,21 @@ def offline_sales_that_the_store_would_have_refused(settings, database):
     yield from sell_offline(api, quote_id=str(UUID(int=7)))
     load = {"code": api.post("/gift-cards")["code"], "amount": "20.00"}
     yield from sell_offline(api, locked=True, gift_cards=[load], payments=[{"amount": "30.37"}])
+
+
+@produces("flag SELLER_REMOVED: actual Ada, expected TIME", "flag DEVICE_REVOKED: actual Till, expected TIME")
+def a_sale_of_a_removed_clerk_on_a_revoked_device(settings, database):
+    app = create_app(settings, database)
+    team = Team(app)
+    try:
+        session = team.till_of(team.add("Ada")).get("/session").json
+        team.owner.delete(f"/staff/{session['staff_id']}")
+        team.owner.delete(f"/devices/{session['device_id']}")
+        sale = {"items": [{"product_id": team.product(), "quantity": 1}], "payments": [{"method": "CARD"}]}
+        sale |= {"sold_at": clocks.system_time().isoformat(), "sold_by": "Ada"}
+        return list_flags(team.owner.post("/sales", json=sale, headers={"Till-Device": session["device_id"]}).json)
+    finally:
+        reopen(app)
 
 
 @produces("flag CLOCK: actual None, expected None")

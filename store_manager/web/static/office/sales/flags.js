@@ -28,6 +28,9 @@ export function explainFlag(order, { kind, line, expected, actual }) {
     const { other } = readSignature(order.history[0]?.by);
     return texts("waiting")(`flag_${kind}${kind === "LOCKED" && other ? "_sent_by" : ""}`, { name: other });
   }
+  if (kind === "SELLER_REMOVED" || kind === "DEVICE_REVOKED") {
+    return texts("waiting")(`flag_${kind}`, { name: actual, time: dateTime(expected ?? "") });
+  }
   const name = order.lines.find((one) => one.line === line)?.name;
   /** @param {string | null} value */
   function write(value) {
