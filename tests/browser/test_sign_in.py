@@ -255,13 +255,65 @@ def test_a_sale_that_waited_for_a_removed_clerk_asks_for_a_pin_and_keeps_its_sel
     team.owner.delete(f"/staff/{ada}")
     page.hold_requests(but="/shop")  # so the till hears that the session has ended before its sale gets a response
     page.reconnect()
-    page.see("Sign in to go on")
+    page.see("Nobody is signed in here")
     page.release_requests()
-    page.see("Pick your name", "Sign in to go on")
+    page.see("Pick your name", "1 sale waits")
     page.see_no("No connection")
     page.check("counter-session-ended")
     type_pin(page, "Bob")
     assert wait_for_sellers(page, team, product_id) == {"Ada (via Bob)"}
+
+
+def take_off_a_tenth(page):
+    page.click("Discount")
+    page.fill("Percent off", "10")
+    page.fill("Reason", "Scratched")
+    page.type(Keys.ENTER)
+    page.see("$9.00")
+
+
+def lose_next_write(page, path):
+    """Let the connection break as the next request to this path leaves, so that the till can't know it sooner."""
+    script = """const [path, send] = [arguments[0], fetch];
+    window.fetch = (url, options) => {
+      if (url !== path || options.method !== "POST") return send(url, options);
+      window.fetch = send;
+      return Promise.reject(new TypeError("cut"));
+    };"""
+    page.driver.execute_script(script, path)
+
+
+def test_no_cut_of_the_network_skips_an_approval_or_loses_what_was_approved(page, team):
+    become(page, team.till_of(team.add("Ada")))
+    product_id = fill_basket(page, team)
+    take_off_a_tenth(page)
+    press(page, "pay")
+    lose_next_write(page, "/sales")
+    press(page, "pay-card")
+    page.see("This sale needs a manager\u2019s approval, and that needs the connection.")
+    page.screenshot("approval-offline")
+    assert "waits" not in page.text()
+
+    page.reload()
+    press(page, "pay-finish")
+    page.see("Ada wants to give a discount")
+    assert team.owner.get(f"/stocks/{product_id}").json["quantity"] == 9
+    lose_next_write(page, "/sales")
+    type_pin(page, "Marie")
+    page.see("Sale complete")
+    assert wait_for_sellers(page, team, product_id) == {"Ada"}
+    (flagged,) = [one for one in team.owner.get("/sales/flagged").json["orders"] if one["total"] == "9.00"]
+    team.owner.post(f"/orders/{flagged['order_id']}/review")
+
+    product_id = fill_basket(page, team)
+    take_off_a_tenth(page)
+    page.click("More")
+    page.click("Customer order")
+    page.click("Save the order")
+    page.see("Ada wants to give a discount")
+    lose_next_write(page, "/orders")
+    type_pin(page, "Marie")
+    page.wait(lambda: team.owner.get(f"/stocks/{product_id}").json["reserved"] == 1, "the approved order")
 
 
 @pytest.mark.usefixtures("chain")
@@ -270,11 +322,7 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
         team.owner.post("/staff", json={"name": name, "role": "manager", "pin": PIN, "locations": [location]})
     become(page, team.till_of(team.add("Ada")))
     product_id = fill_basket(page, team)
-    page.click("Discount")
-    page.fill("Percent off", "10")
-    page.fill("Reason", "Scratched")
-    page.type(Keys.ENTER)
-    page.see("$9.00")
+    take_off_a_tenth(page)
     pay_by_card(page)
     page.see("Ada wants to give a discount")
     assert "Discount: Scratched -$1.00 Total $9.00" in page.dialog()

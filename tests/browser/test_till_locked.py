@@ -11,6 +11,11 @@ from tests.support.shop.staff import PIN, Team, reopen
 
 NUMBER = r"[0-9A-Z]{4}-[0-9A-Z]{4}"
 SELL = "Sell while locked"
+LOOK_FOR_SERVER = """
+const [send, done] = [fetch, arguments[0]], draw = () => requestAnimationFrame(() => requestAnimationFrame(done));
+window.fetch = (url, options) => send(url, options).finally(() => url.includes("/session/device") && draw());
+dispatchEvent(new Event("online"));
+"""
 
 
 @pytest.fixture
@@ -44,6 +49,29 @@ def send_pin_as_the_line_is_cut(page, name):
     page.fill(f"PIN of {name}", PIN)
     page.site.line.is_cut = True  # no sooner, or the till's own check may notice it and take the names away
     page.type(Keys.ENTER)
+
+
+def remove_ada(team):
+    ada = next(one for one in team.owner.get("/staff").json["staff"] if one["name"] == "Ada")
+    team.owner.delete(f"/staff/{ada['staff_id']}")
+
+
+def revoke_till(team):
+    for device in team.owner.get("/devices").json["devices"]:
+        if device["name"] == "Till":
+            team.owner.delete(f"/devices/{device['device_id']}")
+
+
+def review_sale_of(page, team, product_id):
+    """Return the flagged sale of a product once it has arrived, and take it off the list."""
+
+    def find():
+        flagged = team.owner.get("/sales/flagged").json["orders"]
+        return [one for one in flagged if one["lines"][0]["product_id"] == product_id]
+
+    (sale,) = page.wait(find, "the flagged sale")
+    team.owner.post(f"/orders/{sale['order_id']}/review")
+    return sale
 
 
 def print_again(page, number):
@@ -148,9 +176,7 @@ def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_n
     page.click("Resume the payment")
     total_is(page, "$6.00", "due")
 
-    for device in team.owner.get("/devices").json["devices"]:
-        if device["name"] == "Till":
-            team.owner.delete(f"/devices/{device['device_id']}")
+    revoke_till(team)
     site.line.mend()
     page.field("Code or link")
     site.line.is_cut = True
@@ -165,13 +191,110 @@ def test_a_till_sells_locked_if_the_server_ends_its_session_but_can_not_check_a_
     open_counter(page)
     page.wait(lambda: page.driver.execute_script("return localStorage['/till/lock']"), "the till that can be locked")
     page.driver.execute_script(
-        "const send = fetch, unavailable = new Response('', {status: 503});"
-        "window.fetch = async (url, options) => url.includes('/session/device') ? unavailable : send(url, options);"
+        "const send = fetch, unavailable = () => Response.json({code: 'DATABASE_UNAVAILABLE'}, {status: 503});"
+        "window.fetch = async (url, options) => url.includes('/session/device') ? unavailable() : send(url, options);"
     )
-    ada = next(one for one in team.owner.get("/staff").json["staff"] if one["name"] == "Ada")
-    team.owner.delete(f"/staff/{ada['staff_id']}")
+    remove_ada(team)
     page.driver.execute_script("dispatchEvent(new Event('online'))")
     page.see("Nobody is signed in here")
     page.click(SELL)
     scan(page, lamp)
     total_is(page, "$10.00")
+
+
+def give_discount(page, percent):
+    page.click("Discount")
+    page.fill("Percent off", percent)
+    page.fill("Reason", "Friend")
+    page.type(Keys.ENTER)
+
+
+@pytest.mark.usefixtures("service_worker")
+def test_the_first_refusal_locks_the_till_of_a_removed_manager(page, site, team):
+    lamp = unique_word()
+    product_id = team.product(sku=lamp, name="Lamp", price=10)
+    open_installed(page)
+    scan(page, f"3*{lamp}")
+    total_is(page, "$30.00")
+    give_discount(page, "90")
+    total_is(page, "$3.00")
+    page.click("Park")
+    page.wait(lambda: page.driver.find_elements("css selector", ".parked button"), "the parked basket")
+    scan(page, lamp)
+    total_is(page, "$10.00")
+    page.click("Pay")
+    page.fill("Amount given", "20")
+
+    remove_ada(team)
+    page.reconnect()
+    page.see("Sign in to go on", "Pick your name")
+    page.click("Close")
+    page.click("Cash")
+    page.see("Nobody is signed in here", "Give $10.00 in change.", "1 sale waits")
+    assert "Basket" not in page.text()
+    page.check("locked-after-payment")
+
+    site.line.is_cut = True
+    page.reload()
+    page.click(SELL)
+    page.see("Locked")
+    assert not re.search("Ada|Discount|3\\.00", text_beside_tiles(page))
+
+    page.reconnect()
+    type_pin(page, "Bob")
+    sale = review_sale_of(page, team, product_id)
+    assert [(flag["kind"], flag["actual"]) for flag in sale["flags"]] == [("SELLER_REMOVED", "Ada")]
+    page.click("Resume")
+    total_is(page, "$3.00")
+    pay(page)
+    page.see("Bob wants to give a discount")
+
+
+def test_a_payment_that_outlasts_its_session_takes_no_further_goods(page, team):
+    lamp = unique_word()
+    team.product(sku=lamp, name="Lamp", price=10)
+    open_counter(page)
+    scan(page, lamp)
+    total_is(page, "$10.00")
+    page.click("Pay")
+    page.see("To pay")
+    remove_ada(team)
+    page.reconnect()
+    page.see("Sign in to go on", "Pick your name")
+    page.click("Close")
+    page.driver.find_element("id", "code").send_keys(lamp, Keys.ENTER)
+    page.see("Nobody is signed in here")
+    type_pin(page, "Bob")
+    total_is(page, "$20.00", "due")
+
+
+@pytest.mark.usefixtures("service_worker")
+def test_a_revoked_device_sells_no_more_and_its_waiting_sales_arrive_flagged(page, site, team):
+    lamp = unique_word()
+    product_id = team.product(sku=lamp, name="Lamp", price=10)
+    open_installed(page)
+    site.line.is_cut = True
+    scan(page, lamp)
+    pay(page)
+    page.see("1 sale waits")
+    revoke_till(team)
+    page.hold_requests(but="/shop")  # the till hears one refusal, and never that it is revoked
+    page.reconnect()
+    page.see("Nobody is signed in here")
+    site.line.is_cut = True
+    page.release_requests()
+    page.see("does not answer")
+    page.reload()
+    page.see("does not answer", "1 sale waits")
+    page.driver.execute_async_script(LOOK_FOR_SERVER)
+    assert not re.search(f"{SELL}|Basket", page.text())
+
+    site.line.mend()
+    page.reload()
+    page.fill("Code or link", f"{site.address}/sign-in#device={team.enrolment_code('Tablet')}")
+    page.click("Continue")
+    type_pin(page, "Marie")
+    sale = review_sale_of(page, team, product_id)
+    page.open(f"/office#/sales/{sale['order_id']}")
+    page.see("The device Till made this sale, and was revoked on")
+    page.screenshot("revoked-flag")

@@ -59,6 +59,16 @@ test("a waiting order whose total has changed is placed at the new total once th
   assert.equal(outbox.sales[0].state, "booked");
 });
 
+test("a waiting order is sent with its approval, and without it once that has ended", async () => {
+  const [table, outcomes, sent] = [memory(), [refused(403, "APPROVAL_INVALID"), BOOKED], []];
+  const post = async (_path, _body, _key, headers) => sent.push(headers) && outcomes.shift();
+  const outbox = new Outbox(table, post, () => {});
+  await outbox.keep({ ...sale("1"), path: "/orders", approval: { Approval: "a" }, origin: { staffId: "s" } });
+  await outbox.send();
+  assert.deepEqual(sent, [{ "Till-Seller": "s", Approval: "a" }, { "Till-Seller": "s" }]);
+  assert.deepEqual(await states(table), ["booked"]);
+});
+
 test("a sale without a response is sent again as an offline sale with the same key", async () => {
   const table = memory();
   assert.equal(await tab(table, SILENCE).submit(sale("1"), { online: true }), undefined);

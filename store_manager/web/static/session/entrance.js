@@ -2,6 +2,7 @@
 
 import { CameraPicture, hasCamera } from "../shared/camera.js";
 import { call, countSessionChange, Refused, Unanswered } from "../ui/api.js";
+import { noteDeviceDoubt } from "../ui/device-doubt.js";
 import { explain } from "../ui/errors.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
@@ -30,11 +31,18 @@ let isRevokedByRestore = false;
 /** Return this browser as a device with its staff, or null if it is not enrolled. @param {string} [operation] */
 export async function findDevice(operation) {
   try {
-    return await call("GET", "/session/device", { query: { may: operation } });
+    const device = await call("GET", "/session/device", { query: { may: operation } });
+    noteDeviceDoubt(false);
+    return device;
   } catch (error) {
     if (error instanceof Refused && error.code === "DEVICE_NOT_ENROLLED") {
       isRevokedByRestore = Boolean(error.problem.restored_at);
+      noteDeviceDoubt(true);
       return null;
+    }
+    // The server refuses a revoked device from its memory, before it needs its database for the staff.
+    if (error instanceof Unanswered && error.code === "DATABASE_UNAVAILABLE") {
+      noteDeviceDoubt(false);
     }
     throw error;
   }
@@ -126,6 +134,9 @@ function WaysIn({ onSignedIn }) {
     } catch (error) {
       if (error instanceof Unanswered) {
         entranceHooks.unanswered();
+      } else if (error instanceof Refused && error.code === "DEVICE_NOT_ENROLLED") {
+        noteDeviceDoubt(true);
+        device.reload();
       }
       throw error;
     }

@@ -6,7 +6,14 @@ import { Form, useForm } from "../ui/form.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Action, Notice, notify } from "../ui/notice.js";
 import { Fragment, h, useEffect, useRef, useState } from "../ui/preact.js";
-import { session as currentSession, isLocked, STORAGE_KEY, useSession } from "../ui/session.js";
+import {
+  session as currentSession,
+  mustSignIn as hasEndedHere,
+  hasEndedInBrowser,
+  isLocked,
+  STORAGE_KEY,
+  useSession,
+} from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { Approvals } from "./approval.js";
 import { Entrance, findDevice, noteSessionChange, signIn } from "./entrance.js";
@@ -20,10 +27,16 @@ const ui = texts("ui");
 
 // All tabs share one cookie, so each has to follow a switch that another one has made.
 addEventListener("storage", ({ key, newValue }) => {
-  if (
-    key === STORAGE_KEY &&
-    JSON.parse(newValue ?? "{}").session?.name !== (isLocked() ? undefined : currentSession()?.name)
-  ) {
+  if (key !== STORAGE_KEY) {
+    return;
+  }
+  const own = isLocked() ? null : currentSession();
+  const hasEnded = hasEndedInBrowser();
+  const isRenewed = own && !hasEnded && hasEndedHere();
+  if (own && hasEnded && !hasEndedHere()) {
+    hooks.signedOut(); // the server may be out of reach by now
+  }
+  if (isRenewed || JSON.parse(newValue ?? "{}").session?.name !== own?.name) {
     noteSessionChange();
   }
 });

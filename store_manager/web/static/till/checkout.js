@@ -8,17 +8,20 @@ import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { loadLocations, locationName } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
-import { loadShop, session } from "../ui/session.js";
+import { forgetOperation, loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
+import { mayNeedApproval } from "./approvals.js";
 import { customerOf, isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
 import { serveCustomer } from "./equipment/attach.js";
 import { now } from "./offline/connection.js";
+import { removeCustomer } from "./offline/erased-customers.js";
 import { DuplicateSale } from "./offline/outbox.js";
 import { awaitStep } from "./offline/sent-steps.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
 import { listSavings, orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
+import { isFull } from "./offline/storage.js";
 import { confirmShortages, describeShortages, sendAllowingShort } from "./shortages.js";
 
 /**
@@ -27,6 +30,7 @@ import { confirmShortages, describeShortages, sendAllowingShort } from "./shorta
  */
 
 const t = texts("counter");
+const own = texts("waiting");
 
 /** So long the payment step waits for present prices. A later change is caught by `expected_total`. */
 const CHECK_PATIENCE_MS = 1500;
@@ -149,8 +153,44 @@ async function store(till, sale, body, headers) {
       till.ownPartPayment.giveUp();
       throw new Mistake(t("payment_taken_over"));
     }
-    throw new Mistake(t("disk_refused"));
+    till.noteDiskFailure(error);
+    throw new Mistake(own(isFull(error) ? "not_sold_disk_full" : "not_sold_disk_lost"));
   }
+}
+
+/**
+ * Send a sale that may need a manager. The outbox does not have it yet, because it would send it later without asking.
+ * Return the refusal, if any. Throws if the server does not answer.
+ * @param {Till} till @param {Sale} sale @param {object} body
+ */
+async function askFirst(till, sale, body) {
+  const { cart, connection } = till;
+  if (!till.isOnline) {
+    throw new Mistake(own("no_approval_offline"));
+  }
+  // The server may need no manager after all, and book it. The next attempt then finds that sale by its key.
+  cart.set({ ...cart.basket, unansweredKey: sale.key });
+  const { order, refusal } = await connection.post(sale.path, body, sale.key);
+  if (!order && !refusal) {
+    throw new Mistake(own("no_approval_offline"));
+  }
+  return refusal ?? store(till, sale, body);
+}
+
+/**
+ * Let a manager approve a refused sale, and store it then. Return the refusal if nothing was sold.
+ * @param {Till} till @param {Sale} sale @param {object} body @param {Refused} refusal
+ */
+async function storeIfApproved(till, sale, body, refusal) {
+  const { path, key, slip } = sale;
+  forgetOperation(refusal.problem.approval_request?.split(":")[0] ?? "");
+  const request = { method: "POST", path, address: url(path), body, key, summary: summaryOf(till, slip) };
+  const approval = await hooks.approve(refusal, request);
+  if (!approval) {
+    return refusal;
+  }
+  // Without a response, an order is sent again as it is, and needs its approval again. A sale becomes an offline one.
+  return store(till, path === "/orders" ? { ...sale, approval } : sale, body, approval);
 }
 
 /**
@@ -188,10 +228,11 @@ async function keepAsCharged(till, sale, { allow_short }, { problem }) {
  * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip" | "isLocked" | "pickup">} content @param {object} body
  */
 async function submit(till, content, body) {
-  if (!till.isOnline && needsApproval(till)) {
-    throw new Mistake(t("no_approval_offline"));
+  const { customer, unansweredKey } = till.cart.basket;
+  if (!session()) {
+    throw new Mistake(texts("errors")("ACCESS_KEY_NEEDED"));
   }
-  const key = newKey();
+  const key = unansweredKey ?? newKey();
   /** @type {Sale} */
   const sale = {
     ...content,
@@ -199,22 +240,15 @@ async function submit(till, content, body) {
     key,
     number: numberOfSlip(content.path, key),
     basketId: till.cart.basket.id,
-    email: till.cart.basket.customer?.email,
+    origin: till.lock.origin,
+    customerId: customer?.user_id,
+    email: customer?.email,
     state: "waiting",
     isUnprinted: content.slip.cards.length > 0,
   };
-  let refusal = await store(till, sale, body);
+  let refusal = await (mayNeedApproval(till, body) ? askFirst(till, sale, body) : store(till, sale, body));
   if (refusal?.code === "OPERATION_NOT_ALLOWED") {
-    // The outbox does not have the sale while the manager decides, so a reload can't book it unapproved.
-    const headers = await hooks.approve(refusal, {
-      method: "POST",
-      path: sale.path,
-      address: url(sale.path),
-      body,
-      key,
-      summary: summaryOf(till, sale.slip),
-    });
-    refusal = headers ? await store(till, sale, body, headers) : refusal;
+    refusal = await storeIfApproved(till, sale, body, refusal);
   }
   if (refusal && (await isRefusedByFormerRule(till, sale, refusal))) {
     await keepAsCharged(till, sale, body, refusal);
@@ -225,12 +259,17 @@ async function submit(till, content, body) {
     serveCustomer(till, sale);
     return sale.id;
   }
+  till.cart.set({ ...till.cart.basket, unansweredKey: undefined });
   const location = sale.slip.pickupLocation ?? till.location;
   if (refusal.code === "STOCK_SHORT" && location !== till.location) {
     throw new Mistake(t("short_elsewhere", { location: locationName(location) }));
   }
   if (refusal.code === "STOCK_SHORT") {
     throw refusal;
+  }
+  if (refusal.code === "REFERENCE_INVALID" && refusal.problem.errors?.some(({ param }) => param === "user_id")) {
+    till.sync(); // other baskets may have the same customer
+    throw new Mistake(removeCustomer(till, till.cart));
   }
   await refresh(till);
   if (
@@ -247,7 +286,7 @@ async function submit(till, content, body) {
 export function sell(till, payments, paid) {
   const { cart, places, isLocked } = till;
   if (isLocked && !isPlain(cart.basket, paid)) {
-    throw new Mistake(texts("waiting")("limits"));
+    throw new Mistake(own("limits"));
   }
   const at = now().toISOString();
   const details = {

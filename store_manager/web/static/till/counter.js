@@ -14,7 +14,7 @@ import { TillBar } from "./bar.js";
 import { attachEquipment } from "./equipment/attach.js";
 import { guardDoubleTaps, guardScans } from "./input-guards.js";
 import { loadLaterParts } from "./later.js";
-import { Waiting } from "./notices.js";
+import { DiskFailure, SaleBeforeLock, Waiting } from "./notices.js";
 import { LockedOffer } from "./offline/locked-offer.js";
 import { OtherStore } from "./offline/other-store.js";
 import { replayEarlyKeys } from "./scan/early-keys.js";
@@ -33,13 +33,13 @@ approvalHooks.locations = () => [till.location];
 entranceHooks.Around = ({ children }) => h(LockedOffer, { till }, children);
 entranceHooks.unanswered = () => till.sync();
 
-/** While nobody is signed in, the frame draws no counter. The waiting sales and a wrong store must still be seen. */
+/** While nobody is signed in, the frame draws no counter. The waiting sales, a wrong store and a failed disk must still be seen. */
 function WaitingOutside() {
   useTill(till);
   const { session } = useSession();
-  return !session && (till.waitingSales > 0 || isOtherStore())
-    ? h("aside", { class: "page", "aria-label": t("title") }, h(OtherStore, { till }), h(Waiting, { till }))
-    : null;
+  const hasNews = till.waitingSales > 0 || isOtherStore() || till.lock.lastSaleId || !till.hasStorage;
+  const notices = [OtherStore, SaleBeforeLock, Waiting, DiskFailure].map((notice) => h(notice, { till }));
+  return !session && hasNews ? h("aside", { class: "page stack", "aria-label": t("title") }, notices) : null;
 }
 
 /** Offer a reload once the worker of another release takes over, which may happen during the start. */

@@ -17,12 +17,14 @@ import { RefusedMails } from "./mail.js";
 import { OtherStore } from "./offline/other-store.js";
 import { sendAgain } from "./offline/sent-payments.js";
 import { listInterrupted } from "./offline/sent-steps.js";
+import { isFull } from "./offline/storage.js";
 import { SendAgain, WaitingSales } from "./offline/waiting-sales.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
 
 const t = texts("counter");
+const own = texts("waiting");
 const InterruptedStep = later("InterruptedStep");
 const FormerSwap = later("FormerSwap");
 
@@ -35,7 +37,7 @@ export function Waiting({ till }) {
     return null;
   }
   const sentences = [
-    till.isLocked && texts("waiting")("selling_locked"),
+    till.isLocked && own("selling_locked"),
     !till.isOnline && !till.isLocked && t(till.copy.hasAllProducts ? "offline" : "offline_without_catalogue"),
     count > 0 && t(isLocked ? "waiting_for_sign_in" : "waiting", { count }),
     count > 0 && till.isEvictable && t("evictable_sales"),
@@ -135,6 +137,31 @@ function Unprinted({ till, sale }) {
   );
 }
 
+/** The lock hides the slip of the payment that it has waited for. @param {Props} props */
+export function SaleBeforeLock({ till }) {
+  const sale = till.outbox.sales.find(({ id }) => id === till.lock.lastSaleId);
+  const sentences = sale && [
+    own("saved_before_lock", { total: money(sale.slip.total) }),
+    sale.slip.change && Number(sale.slip.change) > 0 && own("give_change", { change: money(sale.slip.change) }),
+    sale.isUnprinted && own("card_after_sign_in"),
+  ];
+  return sentences ? h(Notice, null, sentences.filter(Boolean).join(" ")) : null;
+}
+
+/** An installed till has no button of the browser to reload it. @param {Props} props */
+export function DiskFailure({ till }) {
+  const error = till.diskError ?? till.copy.saveError;
+  if (!error) {
+    return null;
+  }
+  return h(
+    Notice,
+    { kind: "bad" },
+    h("p", null, own(isFull(error) ? "disk_full" : "disk_lost")),
+    !isFull(error) && h("button", { type: "button", onClick: () => location.reload() }, t("reload")),
+  );
+}
+
 /** Warns if the caller can't sell where this device stands. @param {Props} props */
 function WrongLocation({ till: { location } }) {
   const isOpen = openLocations().some((one) => one.location === location);
@@ -165,7 +192,7 @@ export function Notices({ till }) {
           .map((sale) => h(Unprinted, { key: sale.id, till, sale })),
       ],
     h(ClockNotice, { till }),
-    (!till.hasStorage || till.copy.isUnsaved) && h(Notice, { kind: "bad" }, t("no_storage")),
+    h(DiskFailure, { till }),
     tills.length > 0 &&
       h(
         Notice,

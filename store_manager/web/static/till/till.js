@@ -21,6 +21,7 @@ import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
+import { followErasures } from "./offline/erased-customers.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
 import { LastKnown } from "./offline/last-known.js";
 import { sourceOf } from "./offline/last-known-source.js";
@@ -78,8 +79,17 @@ export class Till {
   /** Why the total has changed without the clerk's doing. It stays until the sale ends. */
   totalNotice = "";
   outbox = new Outbox(this.#database.table("sales"), this.connection.post, this.changed);
+  /** Why the disk has failed, until it works again. @type {unknown} */
+  diskError;
+  /** @param {unknown} error */
+  noteDiskFailure = (error) => {
+    this.diskError = error ?? new Error("The write was aborted.");
+    this.ownPartPayment.isAheadOfDisk = true;
+    this.#saveTab();
+    this.changed();
+  };
   lock = new Lock(`${NAME}/lock`, this);
-  #uploadRecords = keepRecords(`${NAME}/records`, () => this.#noteDiskFailure());
+  #uploadRecords = keepRecords(`${NAME}/records`, this.noteDiskFailure);
   /** @type {BroadcastChannel | undefined} */
   #otherTabs;
   partPayments = new PartPayments(new Database(`${NAME}/payments`, ["parts"]).table("parts"), this.outbox, () => {
@@ -104,7 +114,6 @@ export class Till {
   message = { text: "", kind: "good" };
   /** The sale that the slip shows until the next one begins. */
   lastSaleId = "";
-  hasStorage = true;
   /** Whether the browser may delete the waiting sales and the records, as when the device is full. */
   isEvictable = false;
   hasUpdate = false;
@@ -145,6 +154,10 @@ export class Till {
     return this.partPayments.unfinished.filter(
       ({ basket, tenders }) => !isLocked() || (basket && isPlain(basket, tenders)),
     );
+  }
+
+  get hasStorage() {
+    return !this.diskError;
   }
 
   get waitingSales() {
@@ -294,31 +307,13 @@ export class Till {
         this.formerSwapTable.all().then((stored) => (this.formerSwaps = stored)),
         this.lastKnown.open(),
       ]);
-    } catch {
-      this.hasStorage = false;
+    } catch (error) {
+      this.diskError = error ?? new Error("The read was aborted.");
     }
-    // After a crash, a browser may restore an older state of the tab. The disk knows what has become of its basket.
-    // Pages before version 1.0.0 noted `pendingSaleId` instead of an id of the basket.
-    const basketId = tab.basket.id ?? null;
-    const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
-    const isGone = sale !== undefined || tab.isPartPaymentOnDisk || this.parking.has(basketId);
-    const partPayment = this.partPayments.unfinished.find((one) => one.basket?.id === basketId);
-    this.lastSaleId = sale?.id ?? tab.lastSaleId ?? "";
-    this.cart.set(isGone ? EMPTY : tab.basket);
-    if (partPayment) {
-      await this.ownPartPayment.take(partPayment.id).catch(() => this.#noteDiskFailure());
-    } else if (!isGone && tab.tenders?.length) {
-      // Only the tab has these. A duplicate of the tab derives the same id.
-      this.ownPartPayment.id = this.cart.basket.id ?? "";
-      const tenders = tab.tenders.map((/** @type {{offered: string}} */ one) => ({
-        ...one,
-        offered: BigInt(one.offered),
-      }));
-      this.cart.setPaying(true, tenders);
-    }
+    await this.#restoreTab(tab);
     this.lock.open();
     this.#otherTabs = new BroadcastChannel(NAME);
-    this.#otherTabs.onmessage = () => this.ownPartPayment.followOtherTabs().catch(() => this.#noteDiskFailure());
+    this.#otherTabs.onmessage = () => this.ownPartPayment.followOtherTabs().catch(this.noteDiskFailure);
     addEventListener("beforeunload", (event) => this.lastSale?.isUnprinted && event.preventDefault());
     this.#askToKeepData();
     addEventListener("appinstalled", () => this.#askToKeepData());
@@ -335,6 +330,32 @@ export class Till {
     }, RETRY_MS / 3);
     addEventListener("online", () => this.sync());
     document.addEventListener("visibilitychange", () => document.hidden || this.sync());
+  }
+
+  /** Take up the basket and the payment that this tab had before a reload. @param {any} tab */
+  async #restoreTab(tab) {
+    // After a crash, a browser may restore an older state of the tab. The disk knows what has become of its basket.
+    // Pages before version 1.0.0 noted `pendingSaleId` instead of an id of the basket.
+    const basketId = tab.basket.id ?? null;
+    const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
+    const trustsTab = tab.isAheadOfDisk || !this.hasStorage;
+    const isGone = sale !== undefined || (tab.isPartPaymentOnDisk && !trustsTab) || this.parking.has(basketId);
+    const partPayment = this.partPayments.unfinished.find((one) => one.basket?.id === basketId);
+    this.lastSaleId = sale?.id ?? tab.lastSaleId ?? "";
+    this.cart.set(isGone ? EMPTY : tab.basket);
+    if (partPayment) {
+      await this.ownPartPayment.take(partPayment.id).catch(this.noteDiskFailure);
+    }
+    if (!isGone && (partPayment ? trustsTab : tab.tenders?.length)) {
+      // Only the tab has these. A duplicate of the tab derives the same id.
+      this.cart.set(tab.basket);
+      this.ownPartPayment.id = partPayment?.id ?? (tab.partPaymentId || this.cart.basket.id) ?? "";
+      const tenders = (tab.tenders ?? []).map((/** @type {{offered: string}} */ one) => ({
+        ...one,
+        offered: BigInt(one.offered),
+      }));
+      this.cart.setPaying(tenders.length > 0, tenders);
+    }
   }
 
   /**
@@ -359,9 +380,9 @@ export class Till {
   }
 
   #readDisk() {
-    return Promise.all([this.parking.read(), this.ownPartPayment.followOtherTabs()]).catch(() =>
-      this.#noteDiskFailure(),
-    );
+    return Promise.all([this.parking.read(), this.ownPartPayment.followOtherTabs()])
+      .then(() => followErasures(this, { asksServer: false }))
+      .catch(this.noteDiskFailure);
   }
 
   /** @param {{isForced?: boolean}} [options] */
@@ -370,15 +391,21 @@ export class Till {
       await this.#uploadRecords(() => this.code); // first, so that waiting sales get higher receipt numbers
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
       await Promise.all([this.outbox.send(options), this.parking.read(), this.ownPartPayment.followOtherTabs()]);
+      await followErasures(this, { asksServer: true }); // before the mails, so that an erased customer gets none
       await sendWaitingMails(this);
-      return adoption.status === "fulfilled";
+      if (adoption.status === "rejected") {
+        throw adoption.reason;
+      }
     };
-    const sending = send().catch(() => false);
+    const sending = send().then(() => {
+      // Reads may work although a sale could not be written, and the clerk then still needs the notice.
+      this.diskError = this.cart.isPaying ? this.diskError : undefined;
+    }, this.noteDiskFailure);
     // The daily reading of all products takes a while, and must not hold up the next sales.
     this.copy.refresh();
     await Promise.all([loadShop().then(() => this.promotions.refresh()), loadLocations()]);
     this.#followPromotionsIfIdle();
-    this.hasStorage = await sending;
+    await sending;
     this.lastKnown.refresh(); // after the waiting sales, which it must count
   }
 
@@ -398,7 +425,7 @@ export class Till {
     if (!this.cart.isEmpty && !this.lastSale?.slip.cards.length) {
       this.lastSaleId = "";
     }
-    this.ownPartPayment.save().catch(() => this.#noteDiskFailure());
+    this.ownPartPayment.save().catch(this.noteDiskFailure);
     this.#saveTab();
   }
 
@@ -406,17 +433,13 @@ export class Till {
     const { lastSaleId, cart } = this;
     // A card terminal has already charged its part, so a reload must not ask for the whole total again.
     const tenders = cart.tenders.map((one) => ({ ...one, offered: String(one.offered) }));
-    const tab = { basket: cart.basket, tenders, lastSaleId, isPartPaymentOnDisk: this.ownPartPayment.isOnDisk };
+    const { id: partPaymentId, isOnDisk: isPartPaymentOnDisk, isAheadOfDisk } = this.ownPartPayment;
+    const tab = { basket: cart.basket, tenders, lastSaleId, partPaymentId, isPartPaymentOnDisk, isAheadOfDisk };
     sessionStorage.setItem(NAME, JSON.stringify(tab));
   }
 
   async #askToKeepData() {
     this.isEvictable = !(await navigator.storage?.persist?.().catch(() => false));
-    this.changed();
-  }
-
-  #noteDiskFailure() {
-    this.hasStorage = false;
     this.changed();
   }
 
@@ -446,6 +469,8 @@ export class Till {
 
   /** Empty the basket, and show the sale that it has become. Without an id, show no sale. */
   endSale(id = "") {
+    this.lock.noteSale(id);
+    this.ownPartPayment.isAheadOfDisk = false;
     this.lastSaleId = id;
     this.totalNotice = "";
     this.message = { text: "", kind: "good" };

@@ -1,6 +1,7 @@
 // Who uses the page, what they may do, and the shop's settings. Both are remembered for a start without the server.
 
 import { call, hooks, Refused, Unanswered } from "./api.js";
+import { noteDeviceDoubt } from "./device-doubt.js";
 import { useEffect, useState } from "./preact.js";
 import { isOtherStore, mayRemember } from "./store-id.js";
 
@@ -10,12 +11,17 @@ import { isOtherStore, mayRemember } from "./store-id.js";
 export const STORAGE_KEY = "store-manager.session";
 
 /** @type {State} */
-let state = { session: null, shop: null, ...recall(), mustSignIn: false, isLocked: false };
+let state = { ...recall(), mustSignIn: false, isLocked: false };
 
 /** @type {Set<(state: State) => void>} */
 const listeners = new Set();
 
-hooks.signedOut = () => update({ mustSignIn: true });
+hooks.signedOut = () => {
+  if (state.session && !state.isLocked && !state.mustSignIn) {
+    noteDeviceDoubt(true);
+  }
+  update({ mustSignIn: true });
+};
 
 export const session = () => state.session;
 export const shop = () => state.shop;
@@ -26,7 +32,7 @@ export const isLocked = () => state.isLocked;
 
 /** Let this page sell under no name, and do nothing else. @param {string[]} locations */
 export function sellLocked(locations) {
-  const nobody = { name: null, role: null, staff_id: null, ends_at: null, roles: [], key_roles: [] };
+  const nobody = { name: null, role: null, staff_id: null, device_id: null, ends_at: null, roles: [], key_roles: [] };
   update({ session: { ...nobody, operations: ["make_sale"], locations }, isLocked: true, mustSignIn: false });
 }
 
@@ -36,10 +42,20 @@ export const forgetSession = () => update({ session: null, isLocked: false, must
 /** Tell whether the caller may use an operation, by its name in Swagger. @param {Operation} operation */
 export const may = (operation) => state.session?.operations.includes(operation) ?? false;
 
+/** Note that the server has refused an operation, which the role may have lost since the sign-in. @param {string} operation */
+export function forgetOperation(operation) {
+  if (state.session) {
+    update({ session: { ...state.session, operations: state.session.operations.filter((one) => one !== operation) } });
+  }
+}
+
 /** Ask who is signed in. Without an answer, the remembered session stays. */
 export async function loadSession() {
   try {
     update({ session: await call("GET", "/session", { quiet: true }), mustSignIn: false, isLocked: false });
+    if (state.session?.staff_id) {
+      noteDeviceDoubt(false);
+    }
   } catch (error) {
     if (error instanceof Refused) {
       // A server without its database refuses too, but it can't check a PIN.
@@ -80,10 +96,8 @@ function update(changes) {
   state = { ...state, ...changes };
   try {
     if (mayRemember()) {
-      localStorage.setItem(
-        STORAGE_KEY,
-        JSON.stringify({ session: state.isLocked ? null : state.session, shop: state.shop }),
-      );
+      const stored = { session: state.isLocked ? null : state.session, shop: state.shop, hasEnded: state.mustSignIn };
+      localStorage.setItem(STORAGE_KEY, JSON.stringify(stored));
     }
   } catch {
     // Without storage, the page works while the server answers.
@@ -93,8 +107,17 @@ function update(changes) {
   }
 }
 
-/** @returns {Partial<State>} */
+/** Tell whether a tab of this browser has learnt that the session has ended. */
+export const hasEndedInBrowser = () => Boolean(readStored().hasEnded);
+
+/** A session that has ended does not come back by a start without the server. */
 function recall() {
+  const { session = null, shop = null, hasEnded } = readStored();
+  return { session: hasEnded ? null : session, shop };
+}
+
+/** @returns {Partial<State> & {hasEnded?: boolean}} */
+function readStored() {
   try {
     return JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}");
   } catch {

@@ -53,6 +53,7 @@ import { isMoney } from "./tenders.js";
  *
  * @typedef {object} Basket
  * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
+ * @property {string | undefined} [unansweredKey] The key of a request for it that got no response, and is not in the outbox.
  * @property {Line[]} lines
  * @property {CardLoad[]} cards
  * @property {Discount[]} discounts

@@ -34,6 +34,25 @@ export class Parking {
     return this.#all.filter(({ basket }) => !isLocked() || isPlain(basket));
   }
 
+  /** Also those that a locked till hides. */
+  get all() {
+    return this.#all;
+  }
+
+  /** @param {string} id @param {(parked: Parked | undefined) => Parked | undefined} change */
+  async #update(id, change) {
+    await this.#table.update(id, change).catch((error) => {
+      this.#till.noteDiskFailure(error);
+      throw new Mistake(texts("waiting")("not_parked"));
+    });
+  }
+
+  /** Change a basket, unless a tab has taken it up. @param {string} id @param {(basket: Basket) => Basket} change */
+  async amend(id, change) {
+    await this.#table.update(id, (parked) => parked && { ...parked, basket: change(parked.basket) });
+    await this.read();
+  }
+
   /** @param {string | null} basketId */
   has(basketId) {
     return this.#all.some(({ basket }) => basket.id === basketId);
@@ -60,7 +79,7 @@ export class Parking {
     return cart.hold(async () => {
       if (!cart.isEmpty) {
         const parked = { id: newKey(), at: new Date().toISOString(), basket: cart.basket, total: cart.total };
-        await this.#table.update(parked.id, () => parked);
+        await this.#update(parked.id, () => parked);
       }
       till.endSale();
       cart.set(await next());
@@ -81,7 +100,7 @@ export class Parking {
     let parkedTotal = "";
     const isResumed = await this.swap(async () => {
       let basket = EMPTY;
-      await this.#table.update(id, (parked) => {
+      await this.#update(id, (parked) => {
         basket = parked?.basket ?? EMPTY;
         parkedTotal = parked?.total ?? "";
         return undefined;

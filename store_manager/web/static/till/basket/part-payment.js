@@ -12,6 +12,8 @@ export class OwnPartPayment {
   /** Its id, which the sale that completes it will have too. It is empty while the basket has no tenders. */
   id = "";
   isOnDisk = false;
+  /** The disk has failed since the last write, so a reload must trust the tab. */
+  isAheadOfDisk = false;
   #till;
   #onSaved;
 
@@ -35,6 +37,7 @@ export class OwnPartPayment {
     // The clerk may have gone on while the disk was written.
     if (id === this.id) {
       this.isOnDisk = true;
+      this.isAheadOfDisk = false;
       return isSaved ? this.#onSaved() : this.giveUp();
     }
   }

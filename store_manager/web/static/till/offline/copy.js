@@ -17,8 +17,8 @@ export class CatalogueCopy {
   available = new Map();
   /** @type {Set<string>} */
   retired = new Set();
-  /** True if the disk has refused the last copy. */
-  isUnsaved = false;
+  /** Why the disk has refused the last copy. @type {unknown} */
+  saveError;
   /** @type {string | undefined} */
   #location;
   #asOf = "";
@@ -66,7 +66,7 @@ export class CatalogueCopy {
 
   /** Tell whether a start without the server would find the whole catalogue. */
   async isOnDisk() {
-    return this.hasAllProducts && !this.isUnsaved && Boolean(await this.#table.get("catalogue"));
+    return this.hasAllProducts && !this.saveError && Boolean(await this.#table.get("catalogue"));
   }
 
   /** Use the prices and the stock of a location. Requests name none in a single shop. @param {string | undefined} location */
@@ -131,9 +131,10 @@ export class CatalogueCopy {
     const stored = JSON.stringify({ products, asOf: this.#asOf, readAllAt: this.#readAllAt, format: FORMAT });
     try {
       await this.#table.update("catalogue", () => stored);
-      [this.#savedRevision, this.isUnsaved] = [revision, false];
-    } catch {
-      this.isUnsaved = true;
+      this.#savedRevision = revision;
+      this.saveError = undefined;
+    } catch (error) {
+      this.saveError = error ?? new Error("The write was aborted.");
     }
     this.#onChange();
   }

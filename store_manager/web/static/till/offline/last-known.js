@@ -234,6 +234,23 @@ export class LastKnown {
     await this.#units.update(productId, () => known).catch(() => {});
   }
 
+  /** Return the customers whose names are kept, whatever the location. */
+  listCustomers() {
+    return (this.#orders?.orders ?? []).flatMap(({ user_id, customer_name }) => (customer_name && user_id) || []);
+  }
+
+  /** @param {Set<string>} userIds */
+  async forgetCustomers(userIds) {
+    const known = this.#orders;
+    if (known && this.listCustomers().some((id) => userIds.has(id))) {
+      this.#generation += 1;
+      const orders = known.orders.map((one) =>
+        userIds.has(one.user_id ?? "") ? { ...one, customer_name: null } : one,
+      );
+      await this.#keepOrders({ ...known, orders });
+    }
+  }
+
   /** Delete the orders, which name customers. Nobody can sign in again before the server is back. */
   async forgetOrders() {
     this.#generation += 1;

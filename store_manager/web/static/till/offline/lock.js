@@ -1,17 +1,28 @@
-// Lets a till sell while nobody is signed in and no PIN can be checked (ADR 023).
+// Locks a till whose session has ended, and lets it sell while no PIN can be checked (ADR 023).
 //
-// Invariant: the mode begins only by a tap while the server is away, and ends when the server could check a PIN again.
-// It guards what the page shows. What a sender claims about a sale, the server flags.
+// Invariant: after the server's first refusal of a session, only the payment that was under way may end.
+// Selling while locked begins only by a tap while the server is away, and ends when it could check a PIN again.
+// This guards what the page shows. What a sender claims about a sale, the server flags.
 
 import { findDevice } from "../../session/entrance.js";
 import { hooks, serverNow } from "../../ui/api.js";
+import { isDeviceInDoubt } from "../../ui/device-doubt.js";
+import { parseRoute } from "../../ui/routes.js";
 import { forgetSession, isLocked, loadSession, may, mustSignIn, sellLocked, session, shop } from "../../ui/session.js";
 
-/** @typedef {{locations: string[]}} SetUp The limit of the last person who could sell here, which may decide the till. */
+/**
+ * @typedef {object} SetUp
+ * @property {string[]} locations The limit of the last person who could sell here, which may decide the till.
+ * @property {string | null} [deviceId]
+ */
 
 export class Lock {
   #name;
   #till;
+  /** What the customer was paying for when the session ended. */
+  #lastBasket = "";
+  /** The sale whose payment outlasted its session. The clerk still owes its change. */
+  lastSaleId = "";
 
   /** @param {string} name Where `localStorage` notes that this device is a till. @param {import("../till.js").Till} till */
   constructor(name, till) {
@@ -20,8 +31,18 @@ export class Lock {
   }
 
   /** @returns {SetUp | null} */
+  get #stored() {
+    return JSON.parse(localStorage.getItem(this.#name) ?? "null");
+  }
+
   get #setUp() {
-    return shop() && this.#till.copy.hasAllProducts ? JSON.parse(localStorage.getItem(this.#name) ?? "null") : null;
+    return shop() && this.#till.copy.hasAllProducts ? this.#stored : null;
+  }
+
+  /** The ids under which the server knows who sells here, and on which device. */
+  get origin() {
+    const { staff_id, device_id } = session() ?? {};
+    return { staffId: staff_id ?? undefined, deviceId: (isLocked() ? this.#stored?.deviceId : device_id) ?? undefined };
   }
 
   get isSetUp() {
@@ -29,46 +50,69 @@ export class Lock {
   }
 
   get maySell() {
-    return !this.#till.connection.isOnline && this.isSetUp;
+    return !this.#till.connection.isOnline && this.isSetUp && !isDeviceInDoubt();
   }
 
   /** Note that somebody who has signed in by PIN can sell here. */
   noteSetUp() {
-    const { staff_id, locations = [] } = session() ?? {};
+    this.lastSaleId = session() && !mustSignIn() ? "" : this.lastSaleId;
+    const { staff_id, device_id, locations = [] } = session() ?? {};
     if (staff_id && !mustSignIn() && may("make_sale") && (this.#till.code || !shop()?.tills.length)) {
-      const text = JSON.stringify({ locations });
+      const text = JSON.stringify({ locations, deviceId: device_id });
       if (localStorage.getItem(this.#name) !== text) {
         localStorage.setItem(this.#name, text);
       }
     }
   }
 
-  get #hasEnded() {
+  get #isOverdue() {
     const endsAt = session()?.ends_at;
-    return mustSignIn() || Boolean(endsAt && Date.parse(endsAt) <= serverNow());
+    return Boolean(endsAt && Date.parse(endsAt) <= serverNow());
   }
 
   /** Begin at the PIN screen, unless the remembered session still lasts. */
   open() {
-    if (this.#setUp && (!session() || this.#hasEnded)) {
+    if (this.#setUp && (!session() || this.#isOverdue)) {
       forgetSession();
     }
     const { signedOut } = hooks;
     hooks.signedOut = () => {
-      // A server that ends the session is back. Until the till knows this, `closeIfEnded` would close the clerk's view.
-      if (session() && !isLocked() && !mustSignIn()) {
-        this.#till.connection.noteReturn();
-      }
+      const isFirst = session() && !isLocked() && !mustSignIn();
+      this.#lastBasket = isFirst ? this.#describeBasket() : this.#lastBasket;
       signedOut();
+      if (isFirst) {
+        this.#till.connection.noteReturn();
+        this.closeIfEnded();
+      }
     };
+    this.#till.listeners.add(() => mustSignIn() && this.closeIfEnded());
   }
 
-  /** End a session that is over while the server can't say so. A customer who is paying is served first. */
-  closeIfEnded() {
+  /** Return a text that changes with the goods, the discounts and the customer. */
+  #describeBasket() {
+    const { id, lines, cards, discounts, codes, customer } = this.#till.cart.basket;
+    const goods = lines.map((line) => [line.id, line.quantity, line.product.open_price && line.price]);
+    return JSON.stringify([id, goods, cards, discounts, codes, customer?.user_id]);
+  }
+
+  get #isServingCustomer() {
     const { cart } = this.#till;
-    if (session() && !isLocked() && this.#hasEnded && !cart.isPaying && !cart.isHeld && this.maySell) {
+    const [view = "sale"] = parseRoute(location.hash).parts;
+    const isSameBasket = !mustSignIn() || this.#describeBasket() === this.#lastBasket;
+    return cart.isHeld || (cart.isPaying && view === "sale" && isSameBasket);
+  }
+
+  /** Lock the till if its session is over. A customer who is paying is served first. */
+  closeIfEnded() {
+    const hasEnded = mustSignIn() || (this.#isOverdue && this.maySell);
+    if (session() && !isLocked() && hasEnded && !this.#isServingCustomer) {
       forgetSession();
     }
+  }
+
+  /** Note a sale that has just been paid. @param {string} id */
+  noteSale(id) {
+    this.lastSaleId = mustSignIn() && !isLocked() ? id : "";
   }
 
   async sell() {

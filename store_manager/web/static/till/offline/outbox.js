@@ -20,6 +20,9 @@ import { sendFormer } from "./former-page.js";
  * @property {string} [storeId] The only store that may book it. Pages up to version 1.1.0 noted none.
  * @property {string} [number] What its slip shows until it is booked.
  * @property {boolean} [isLocked] Nobody was signed in.
+ * @property {{staffId?: string | undefined, deviceId?: string | undefined}} [origin] Who made it, and on which device.
+ * @property {string | undefined} [customerId] It outlasts the request, so that an erasure finds the slip.
+ * @property {Record<string, string> | undefined} [approval] The header by which a manager has allowed this order.
  * @property {string} [basketId]
  * @property {string} at
  * @property {"trying" | "waiting" | "refused" | "booked"} state `trying` while the clerk waits for the first response.
@@ -47,6 +50,14 @@ const isFromOlderServer = (refusal) =>
 
 /** Tell whether an order was refused because the store has another total than its slip. @param {Sale} sale */
 export const hasOtherTotal = ({ path, problemCode }) => path === "/orders" && problemCode === "TOTAL_CHANGED";
+
+/** @param {Sale} sale @returns {Record<string, string>} */
+const headersOf = ({ storeId, origin, approval }) => ({
+  ...(storeId && { [STORE_HEADER]: storeId }),
+  ...(origin?.staffId && { "Till-Seller": origin.staffId }),
+  ...(origin?.deviceId && { "Till-Device": origin.deviceId }),
+  ...approval,
+});
 
 /** Another tab has stored a sale with this id. */
 export class DuplicateSale extends Error {}
@@ -135,6 +146,11 @@ export class Outbox {
     await this.#update(id, (sale) => sale && { ...sale, isUnprinted: false });
   }
 
+  /** Change a sale, unless it is gone. @param {string} id @param {(sale: Sale) => Sale} change */
+  async amend(id, change) {
+    await this.#update(id, (sale) => sale && change(sale));
+  }
+
   /**
    * Set or remove the request to e-mail a sale's receipt, unless another request has replaced the one with `key`.
    * @param {string} id @param {string | undefined} key @param {Sale["mail"]} mail
@@ -205,7 +221,12 @@ export class Outbox {
   async #sendOne(sale) {
     const { order, refusal, hasFailed } = await (sale.former
       ? sendFormer(sale.former, sale.body, this.#post)
-      : this.#post(sale.path, sale.body, sale.key, sale.storeId ? { [STORE_HEADER]: sale.storeId } : undefined));
+      : this.#post(sale.path, sale.body, sale.key, headersOf(sale)));
+    if (sale.approval && refusal?.code === "APPROVAL_INVALID") {
+      // It has ended, or another person sends the order. That person may need none.
+      await this.#advance(sale.id, { approval: undefined });
+      return this.#sendOne({ ...sale, approval: undefined });
+    }
     if (isFromOlderServer(refusal)) {
       // It would misread the sale without that field. An upgraded server gets a later attempt.
       this.obstacle = "older server";

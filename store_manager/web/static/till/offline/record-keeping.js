@@ -10,10 +10,15 @@ import { Database } from "./storage.js";
 /** Waiting sales are sent after this read, so it must not take long. */
 const CHECK_TIMEOUT_MS = 4000;
 
+/** Return those of at most 100 customers whom the store has erased. @param {string[]} user_ids */
+export const findErased = async (user_ids) =>
+  (await call("POST", "/restore/erasure-checks", { body: { user_ids }, quiet: true, timeoutMs: CHECK_TIMEOUT_MS }))
+    .erased;
+
 /**
  * Keep the records of all later calls. Return the function that uploads them if the store was restored.
  * It never throws, because the next call tries again.
- * @param {string} name Of the database. @param {() => void} onDiskFailure
+ * @param {string} name Of the database. @param {(error: unknown) => void} onDiskFailure
  * @returns {(findTill: () => string | undefined) => Promise<void>}
  */
 export function keepRecords(name, onDiskFailure) {
@@ -28,10 +33,7 @@ export function keepRecords(name, onDiskFailure) {
       return state.restored_at;
     },
     listErasedHere: listErased,
-    /** @param {string[]} user_ids */
-    findErased: async (user_ids) =>
-      (await call("POST", "/restore/erasure-checks", { body: { user_ids }, quiet: true, timeoutMs: CHECK_TIMEOUT_MS }))
-        .erased,
+    findErased,
     /** @param {string[]} records @param {string} [till] */
     upload: (records, till) => call("POST", "/restore/uploads", { body: { records, till }, quiet: true }),
   };

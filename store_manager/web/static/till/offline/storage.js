@@ -20,6 +20,9 @@ const resultOf = (request) =>
     request.onerror = () => reject(request.error);
   });
 
+/** Tell whether the device lacks space. Any other failure, as after an iPad's sleep, may end with a reload. @param {unknown} error */
+export const isFull = (error) => error instanceof Error && error.name === "QuotaExceededError";
+
 export class Database {
   #name;
   #tables;

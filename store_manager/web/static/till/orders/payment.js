@@ -47,8 +47,8 @@ export function OrderPayment({ order, exchange, children, requestOf, ...step }) 
    */
   async function save(tenders, state) {
     const payment = { id, order: { order_id: id, number }, exchange, tenders, ...state };
-    const isOwn = await till.partPayments.save(payment).catch(() => {
-      till.say(t("no_storage"), "bad");
+    const isOwn = await till.partPayments.save(payment).catch((error) => {
+      till.noteDiskFailure(error);
       return true;
     });
     if (!isOwn) {
