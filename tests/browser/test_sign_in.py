@@ -509,3 +509,19 @@ def test_an_owner_who_came_by_a_link_gets_a_pin_on_this_device(page):
     page.see("Switch to")
     type_pin(page, "Marie")
     page.see("You have no recovery code")
+
+
+def test_an_owner_ends_a_stolen_key_with_all_that_came_from_it(page, site, team):
+    secret = team.owner.post("/keys", json={"name": "Laptop", "role": "owner"}).json["secret"]
+    thief, headers = site.app.test_client(), {"Authorization": f"Bearer {secret}"}
+    thief.post("/keys", json={"name": "Back door", "role": "owner"}, headers=headers)
+    become(page, team.owner)
+    page.open("/office#/staff")
+    page.see("Back door")
+    page.click("It was stolen…", row="Laptop")
+    page.see("Revoke Laptop?", "This also ends every key")
+    page.check("stolen-key")
+    page.click("Revoke")
+    page.see("Laptop is revoked")
+    page.wait(lambda: "Back door" not in page.text(), "the other key to go")
+    assert all(key["revoked_at"] for key in team.owner.get("/keys").json["keys"])

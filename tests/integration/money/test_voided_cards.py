@@ -1,6 +1,7 @@
 """The code of a voided gift card never pays again, and money that goes back reaches a new card."""
 
 from decimal import Decimal
+from unittest.mock import Mock
 from uuid import UUID, uuid4
 
 import pytest
@@ -9,6 +10,8 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.models.gift_cards import CardAction, CardOperation
 from store_manager.services.money import card_bookings, gift_cards, voids
+from store_manager.services.orders import lifecycle, settling
+from tests.support.crashes import CrashError
 from tests.support.shop.cards import Books, audit, look_up
 from tests.support.shop.tills import TillClient, pick
 
@@ -71,6 +74,16 @@ WAYS_BACK = {
         lambda counter, order: post(counter, order, "cancellations", {"items": counter.items()}),
         "10.00",
     ),
+    "swap": (
+        order_and_pay,
+        lambda counter, order: post(
+            counter,
+            order,
+            "swaps",
+            {"cancelled": counter.items(2), "items": counter.items(), "expected_total": "10.00"},
+        )["old_order"],
+        "10.00",
+    ),
     "exchange": (
         buy,
         lambda counter, order: post(
@@ -125,6 +138,19 @@ def test_only_the_first_response_has_the_code_and_a_manager_replaces_a_lost_one(
         assert pick(new_cards(later)[0], "new_card_id new_card_code") == [new_cards(first)[0]["new_card_id"], None]
     replaced = counter.post(f"/gift-cards/{new_cards(again)[0]['new_card_id']}/code")
     assert look_up(counter, code=replaced["code"])["balance"] == "3.00"
+
+
+def test_settling_after_a_crash_creates_the_new_card(counter, card, monkeypatch):
+    sale = buy(counter, card["code"])
+    void(counter, card)
+    with monkeypatch.context() as planted:
+        planted.setattr(gift_cards, "create", Mock(side_effect=CrashError))
+        post(counter, sale, "returns", {"refund": 3}, status=500)
+
+    settling.ensure_settled(lifecycle.get(UUID(sale["order_id"])))
+
+    (refund,) = new_cards(counter.get(f"/orders/{sale['order_id']}"))
+    assert pick(counter.get(f"/gift-cards/{refund['new_card_id']}"), "kind balance") == ["GIFT_CARD", "3.00"]
 
 
 def test_an_empty_card_can_be_voided_once(counter, card):

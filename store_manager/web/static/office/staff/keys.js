@@ -24,7 +24,8 @@ import { roleField } from "./people.js";
 const t = texts("staff");
 const ui = texts("ui");
 
-export function Keys() {
+/** @param {{ onCascade: () => void }} props */
+export function Keys({ onCascade }) {
   const valid = useLoad(async () => {
     const { keys } = await call("GET", "/keys");
     return keys.filter((key) => !key.revoked_at && Date.parse(key.ends_at ?? "") > Date.now());
@@ -40,7 +41,10 @@ export function Keys() {
     if (await confirm({ ...question, action: t("revoke"), isDanger: true })) {
       await call("DELETE", "/keys/{key_id}", { path: { key_id }, query: { cascade } });
       notify(t("revoked", { name }));
-      await (cascade ? location.reload() : valid.reload()); // the people and the devices may have changed too
+      if (cascade) {
+        onCascade();
+      }
+      await valid.reload();
     }
   }
   /** @param {Schema<"AccessKey">} key */

@@ -2,7 +2,7 @@
 
 import { Heading } from "../../ui/heading.js";
 import { Empty } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { pageUrl } from "../../ui/routes.js";
 import { may, session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
@@ -15,8 +15,14 @@ import { People } from "./people.js";
 const t = texts("staff");
 
 export function View() {
+  const [cascades, setCascades] = useState(0); // each may end PINs and devices, so their lists load again
+  const onCascade = () => setCascades(cascades + 1);
   return session()?.name
-    ? [h(People, null), may("list_devices") && h(Devices, null), may("list_keys") && h(Keys, null)]
+    ? [
+        h(People, { key: `people ${cascades}` }),
+        may("list_devices") && h(Devices, { key: `devices ${cascades}` }),
+        may("list_keys") && h(Keys, { key: "keys", onCascade }),
+      ]
     : [h(Heading, { title: t("title") }), invitation()];
 }
 
