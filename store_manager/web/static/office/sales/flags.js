@@ -103,12 +103,26 @@ export function FlaggedSales() {
   ];
 }
 
+/** Return what a card still holds of a sale's unpaid load. @param {Schema<"GiftCardOperation">[]} operations @param {string} orderId */
+const sumHeld = (operations, orderId) =>
+  operations.filter((one) => one.order_id === orderId).reduce((sum, one) => sum + unitsOf(one.held), 0n);
+
+/** Ask before a review lets the customer spend money that was not paid. @param {Order} order */
+async function confirmRelease(order) {
+  let held = 0n;
+  for (const card_id of may("get_gift_card") ? unpaidCards(order) : []) {
+    held += sumHeld((await call("GET", "/gift-cards/{card_id}", { path: { card_id } })).operations, order.order_id);
+  }
+  const title = t("release_question", { amount: money(decimalOf(held)) });
+  return held === 0n || confirm({ title, text: t("release_text"), action: t("release_now"), isDanger: true });
+}
+
 /** Offers to void what a sale has loaded without payment. @param {{ order_id: string, card_id: string }} props */
 function UnpaidLoad({ order_id, card_id }) {
   const path = { card_id };
   const load = useLoad(() => call("GET", "/gift-cards/{card_id}", { path }), [card_id]);
   const own = load.data?.operations.filter((one) => one.order_id === order_id) ?? [];
-  const held = own.reduce((sum, one) => sum + unitsOf(one.held), 0n);
+  const held = sumHeld(own, order_id);
   const values = { amount: money(decimalOf(held)), last4: load.data?.last4 };
   async function run() {
     const question = { title: t("void_unpaid", values), text: t("void_unpaid_text"), action: t("void_unpaid_now") };
@@ -138,6 +152,9 @@ export function Flags({ order, onReviewed }) {
   const [review] = order.reviews;
   /** @param {import("../../ui/form.js").Values} values */
   async function onSubmit({ note }) {
+    if (!(await confirmRelease(order))) {
+      return;
+    }
     await call("POST", "/orders/{order_id}/review", { path: { order_id: order.order_id }, body: { note } });
     notify(t("reviewed"));
     await onReviewed();
