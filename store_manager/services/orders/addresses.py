@@ -15,14 +15,14 @@ from store_manager.dao import conditional
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
-from store_manager.errors import Contended, NotFound, OperationNotAllowed, OrderStateConflict
+from store_manager.errors import Contended, NotFound, OrderStateConflict
 from store_manager.models.changes import CHANGED
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.order_addresses import OrderAddress
 from store_manager.models.orders import OPEN_STATUSES, Order
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, change_plans
-from store_manager.services.orders import lifecycle, settling, unused_addresses
+from store_manager.services.orders import lifecycle, settling, unused_addresses, web_shops
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.requests.paging import Page, read_page
@@ -63,8 +63,7 @@ def get(order_id: UUID) -> Delivery:
     """Return an order with its address. Raises `OrderNotFound`, `OperationNotAllowed`, and `NotFound` without one."""
     order = lifecycle.get(order_id)
     while order.has_address:
-        if callers.web_shop() and order.customer_changed_at:  # it may be that of a customer who is not the web shop's
-            raise OperationNotAllowed("The staff have set this order's customer, so only they can read its address.")
+        web_shops.require_within_reach(order, "read its address")
         if address := address_rows.find_of(order):
             return Delivery(order, address)
         present = lifecycle.get(order_id, serial=True)
@@ -90,10 +89,11 @@ def find_page(user_id: UUID, *, limit: int, cursor: str | None) -> Page[Delivery
 def change(order_id: UUID, wanted: OrderAddress | None, version: int | None = None) -> Order:
     """Give an open order this address. None removes the address, in any status. Idempotent.
 
-    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`.
+    Raises `OperationNotAllowed`, `OrderNotFound`, `OrderStateConflict`, `VersionStale`.
     """
     for _ in conditional.attempts():
         order = lifecycle.get(order_id, serial=True)
+        web_shops.require_within_reach(order, "change its address")
         check_version(order.head.version, version)
         lifecycle.require_placed(order)
         if wanted:

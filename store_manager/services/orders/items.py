@@ -52,6 +52,7 @@ from store_manager.services.orders import (
     refusals,
     repricing,
     settling,
+    web_shops,
 )
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
@@ -104,6 +105,7 @@ def change(
     """
 
     def step(order: Order) -> Order | None:
+        web_shops.require_within_reach(order, "change its items")
         agreed = repricing.read_agreement(order)
         planned = _plan(agreed, items, timezone, discounts, _choose_promotions(order, apply_promotions, codes))
         baskets.check_total(planned, expected_total)

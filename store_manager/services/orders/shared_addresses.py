@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 def change(order_id: UUID, wanted: OrderAddress | None, version: int | None = None) -> Order:
     """Do as `addresses.change`, also to the open orders of its swaps that have the same customer and address."""
     order = lifecycle.get(order_id, serial=True)
+    web_shops.require_within_reach(order, "change its address")
     others = _list_swapped(order) if order.head.status in OPEN_STATUSES else []
     if others:
         check_version(order.head.version, version)
@@ -51,6 +52,6 @@ def _list_swapped(order: Order) -> list[Order]:
 
 def _goes_with(other: Order, order: Order) -> bool:
     """Tell whether the caller may change another order, which is open, for the same customer at the same location."""
-    may_change = not callers.web_shop() or web_shops.owns(other.head)
+    may_change = not callers.web_shop() or (web_shops.owns(other.head) and not web_shops.is_out_of_reach(other))
     is_alike = (other.head.user_id, other.location) == (order.head.user_id, order.location)
     return may_change and is_alike and other.head.status in OPEN_STATUSES

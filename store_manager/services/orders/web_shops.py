@@ -18,6 +18,7 @@ from store_manager.models.events import CUSTOMER, ORDER
 from store_manager.models.order_money import EntryKind, Link, Purpose
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.access import callers
+from store_manager.services.indexes import group_savings
 from store_manager.services.money import methods
 from store_manager.services.orders import money_taken
 from store_manager.services.requests.paging import Page, encode_cursor, read_page
@@ -48,6 +49,17 @@ def owns_customer(user_id: UUID, *, serial: bool = False) -> bool:
     """Tell whether the calling web shop has created this customer, who may have been erased since."""
     user = user_rows.find(user_id, serial=serial)
     return user is not None and owns(user)
+
+
+def is_out_of_reach(order: Order) -> bool:
+    """Tell whether the caller is a web shop, and the staff have set this order's customer, who may not be its own."""
+    return callers.web_shop() is not None and order.customer_changed_at is not None
+
+
+def require_within_reach(order: Order, action: str) -> None:
+    """Raise `OperationNotAllowed` if the order `is_out_of_reach`. `action` is what only the staff can do."""
+    if is_out_of_reach(order):
+        raise OperationNotAllowed(f"The staff have set this order's customer, so only they can {action}.")
 
 
 def keep_own(keep: Callable[[Order], bool], order: Order) -> bool:
@@ -125,14 +137,19 @@ def hide_staff_additions[OrderT: Order](order: OrderT) -> OrderT:
 
     The staff may have named a customer, applied a promotion's code, or taken money at a till. The reference of such a
     payment can name a gift card, a customer or another order. They also write the reasons of discounts and exemptions.
+    Once they have named a customer, the notes and the prices for a group may be about that customer.
     """
     head = order.head
+    lines = order.lines[1:]
     promotions = tuple(replace(one, code=one.code and HIDDEN_CODE) for one in order.terms.promotions)
     discounts = tuple(replace(discount, reason=HIDDEN_CODE) for discount in order.terms.discounts)
     terms = replace(order.terms, promotions=promotions, discounts=discounts, exemption=None)
     if order.customer_changed_at is not None:  # a web shop names its customer when it places the order
-        head = head.replace(user_id=None)
-        terms = replace(terms, points_rule=None)
+        head = head.replace(user_id=None, note=None, line_note=None)
+        lines = tuple(row.replace(line_note=None) for row in lines)
+        private = {one.promotion_id for one in group_savings.list_promotions(order)}
+        promotions = tuple(replace(one, name=HIDDEN_CODE) if one.promotion_id in private else one for one in promotions)
+        terms = replace(terms, promotions=promotions, points_rule=None)
     entries = [one if one.number in head.booked_by_web_shop else _hide_staff_entry(one) for one in order.entries]
     if OrderStatus.PAID in head.reached:
         references = (entry.reference for entry in entries if money_taken.is_shown_payment(order, entry))
@@ -140,7 +157,7 @@ def hide_staff_additions[OrderT: Order](order: OrderT) -> OrderT:
     head = head.replace(terms=terms.encode(), entries={entry.number: entry.encode() for entry in entries})
     without_orders = {entry.number: Link(entry.link.purpose, None) for entry in entries if entry.link}
     head = head.replace(entry_links=order.with_links(without_orders).head.entry_links)
-    return replace(order, lines=(head, *order.lines[1:]))
+    return replace(order, lines=(head, *lines))
 
 
 def _hide_staff_entry(entry: Entry) -> Entry:

@@ -175,8 +175,9 @@ def spell_groups(settings: Shop) -> dict[str, str]:
 
 
 def list_all(settings: Shop) -> list[Listed]:
-    """Return the promotions in their order, also those that have ended."""
-    return [Listed(one, position) for position, one in enumerate(settings.promotions)]
+    """Return the promotions in their order, also those that have ended. A web shop gets none that is for a group."""
+    listed = [Listed(one, position) for position, one in enumerate(settings.promotions)]
+    return [one for one in listed if not one.promotion.customer_groups] if callers.web_shop() else listed
 
 
 def find_listing(barcode: str | None) -> Listing:

@@ -44,6 +44,12 @@ class Scene:
         self.promotion_id = owner.post("/promotions", promotion)["promotion_id"]
         self.items = [{"product_id": self.product_id, "quantity": 2}]
         self.marks = [*purchasing.values(), "Marigold", "HUSHCODE", owner.till, "Zebulon", "zebra.example", "Xanthic"]
+        tiers = {"kind": "tiers", "products": [self.product_id], "steps": [{"from": 1, "price": "6.66"}]}
+        self.private_id = owner.post("/promotions", tiers | {"name": "Quince", "customer_groups": ["Yarrow"]})[
+            "promotion_id"
+        ]
+        self.marks += ["Quince", "Yarrow", '"6.66"', self.private_id]
+        self.owner = owner
         self.others, self.own_ids = [], []
         # The clerk's key has the web shop's name.
         for other in (KeyClient(app, "Web", "clerk"), KeyClient(app, "Rival", "webshop")):
@@ -95,10 +101,10 @@ class Scene:
             "return_items": [{"refund": "1.00"}],
         }
 
-    def send(self, operation, probe, order_id, user_id, **headers):
+    def send(self, operation, probe, order_id, user_id, promotion_id=None, **headers):
         method, route = ROUTES[operation]
         ids = {"order_id": order_id, "user_id": user_id, "location": "main"}
-        ids |= {"product_id": self.product_id, "promotion_id": self.promotion_id}
+        ids |= {"product_id": self.product_id, "promotion_id": promotion_id or self.promotion_id}
         path = re.sub(r"\{(\w+)\}", lambda name: ids.get(name[1], order_id), route)
         if isinstance(probe, str):
             return self.web._open(method, f"{path}?{probe}", None, **headers)
@@ -169,6 +175,12 @@ def test_its_own_order_does_not_show_what_the_staff_have_added(scene):
     order = scene.web.get(f"/orders/{served}")
     assert (order["status"], order["user_id"], order["points"]["earned"]) == ("PAID", None, 0)
     assert [entry["method"] for entry in order["entries"]] == ["STORE_CREDIT", "CARD"]
+
+
+def test_a_promotion_for_a_group_is_answered_like_one_that_does_not_exist(scene):
+    unknown = str(uuid4())
+    private, blank = (scene.send("get_promotion", "", "", "", one) for one in (scene.private_id, unknown))
+    assert describe(private, scene.private_id) == describe(blank, unknown)
 
 
 @pytest.mark.parametrize("query", ["", f"reference={SHARED_REFERENCE}", "status=CONFIRMED", "waiting=false"])
