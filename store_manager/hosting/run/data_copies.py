@@ -1,4 +1,4 @@
-"""Copies of the stopped shop: for an upgrade's check, for a rollback by hand, and from before a machine's refill."""
+"""Copies of the stopped shop: for an upgrade's check, for a rollback, and from before a machine's refill."""
 
 from __future__ import annotations
 
@@ -27,19 +27,32 @@ def find_trial() -> Path:
     return machine_files.TRIAL_HOME.inside(machine_files.HOME.path.resolve()).path
 
 
-def _copy() -> Path:
+def _copy(source: Path | None = None) -> Path:
     remove(trial := find_trial())
     trial.mkdir(mode=0o700)
-    for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
+    own = [local_nodes.find_cluster(nodes).directory for nodes in local_nodes.list_shops()]
+    for shop in list_shops_in(source).values() if source else own:
         # It follows links, so the copy shares no file.
-        shutil.copytree(cluster.directory, trial / cluster.name, ignore=shutil.ignore_patterns(_ANY_OUTDATED_NODE.name))
+        shutil.copytree(shop, trial / shop.name, ignore=shutil.ignore_patterns(_ANY_OUTDATED_NODE.name))
     return trial
 
 
-def make_trial() -> Path:
-    """Return a fresh copy of LAB_HOME whose nodes can run without touching the shop."""
-    trial = _copy()
-    # The log of an interrupted compaction has absolute paths, so Cassandra would clean up in the shop's own folder.
+def list_shops_in(copy: Path) -> dict[int, Path]:
+    """Return the folders of a copy's shops, by their numbers of nodes."""
+    folders = machine_files.SHOP.named("[0-9]").inside(copy).list_matches()
+    return {int(folder.name[-1]): folder for folder in sorted(folders)}
+
+
+def make_trial(source: Path | None = None) -> Path:
+    """Return a fresh copy of LAB_HOME, or of a dated copy, whose nodes can run without touching the shop."""
+    trial = _copy(source)
+    end_compactions(trial)
+    machine_files.JARS.inside(trial).path.symlink_to(machine_files.JARS.inside(trial.parent).path)
+    return trial
+
+
+def end_compactions(trial: Path) -> None:
+    """Clean up after interrupted compactions. Their logs have absolute paths, so Cassandra would do it elsewhere."""
     for log in list(trial.glob("*/node*/data/**/*_txn_*.log")):
         text = log.read_text("latin-1")
         for sstable in re.findall(rf"(?m)^{'REMOVE' if 'COMMIT:[' in text else 'ADD'}:\[.*/([\w-]+),\d+,\d+\]", text):
@@ -48,8 +61,6 @@ def make_trial() -> Path:
         log.unlink()
         node_folder = trial.joinpath(*log.relative_to(trial).parts[:2])
         machine_files.NODE_INVENTORY.inside(node_folder).delete()  # it may list them
-    machine_files.JARS.inside(trial).path.symlink_to(machine_files.JARS.inside(trial.parent).path)
-    return trial
 
 
 def make_dated() -> Path:
@@ -59,6 +70,14 @@ def make_dated() -> Path:
     for older in _list_dated():
         remove(older.rename(copy / "older"))
     return copy.rename(copy.with_name(_name_at(machine_files.DATED_COPY, clocks.system_time())))
+
+
+def find_dated() -> tuple[Path, datetime] | None:
+    """Return the copy of the last upgrade, and when it was made (naive UTC)."""
+    copy = max(_list_dated(), default=None)
+    if copy is None:
+        return None
+    return copy, datetime.strptime(copy.name, machine_files.DATED_COPY.named(TIME_IN_NAME).name)  # noqa: DTZ007
 
 
 def set_aside(node_folder: Path) -> Path:

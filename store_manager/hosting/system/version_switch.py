@@ -1,4 +1,4 @@
-"""Pauses the store for an upgrade, and switches its folder to the new version. Nothing here touches the shop's data.
+"""Pauses the store for an upgrade, and switches its folder to the new version. A rollback also swaps the data.
 
 The pause is a file lock. So the store starts again as soon as the upgrade ends, even if the upgrade was killed.
 
@@ -9,6 +9,7 @@ switch when it is run. That is why this file uses only the standard library.
 from __future__ import annotations
 
 import fcntl
+import json
 import os
 import shutil
 import signal
@@ -21,7 +22,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
 HERE = Path()
 """The store's folder. Each running store has a shared lock on it."""
@@ -30,6 +31,9 @@ WORK = Path(".upgrade")
 NEXT, BEFORE, PAUSE, UNFINISHED = WORK / "next", WORK / "before", WORK / "pause", WORK / "switch.py"
 UPGRADING = WORK / "upgrading"
 NEXT_COMMIT, COMMIT_BEFORE = "refs/next-upgrade", "refs/before-upgrade"
+COMMIT_LEFT = "refs/before-switch"
+"""Where the last switch began, in either direction."""
+DATA_SWAPS = NEXT / "data-swaps.json"
 VENV = Path(".venv")
 DOWNLOADED = (VENV, Path("store_manager/web/static/vendor"))
 POLL_S = 0.5
@@ -150,11 +154,25 @@ def remove(folder: Path) -> None:
 def switch() -> None:
     """Move the code and the packages of `NEXT` here, and the present packages to `BEFORE`. Hold `PAUSE` meanwhile."""
     remove(BEFORE)
+    _run("git", "update-ref", COMMIT_BEFORE, "HEAD")
+    _commit()
+
+
+def switch_with_data(swaps: Iterable[tuple[Path, Path, Path]]) -> None:
+    """Switch to `NEXT` and to other data, both or neither. Hold `PAUSE` meanwhile.
+
+    A swap names the prepared folder, the folder that it replaces, and where that one is kept.
+    """
+    DATA_SWAPS.write_text(json.dumps([[str(folder.absolute()) for folder in swap] for swap in swaps]))
+    _commit()
+
+
+def _commit() -> None:
     # A venv has its own path in its scripts, and that of the code in its editable installation.
     for path in (*(NEXT / VENV).glob("bin/*"), *(NEXT / VENV).glob("lib/*/site-packages/__editable__*")):
         if path.is_file() and not path.is_symlink():
             path.write_bytes(path.read_bytes().replace(f"/{NEXT}".encode(), b""))
-    _run("git", "update-ref", COMMIT_BEFORE, "HEAD")
+    _run("git", "update-ref", COMMIT_LEFT, "HEAD")
     (draft := UNFINISHED.with_suffix(".new")).write_bytes(_SOURCE)
     os.sync()
     draft.rename(UNFINISHED)
@@ -170,7 +188,17 @@ def switch_back() -> None:
     switch()
 
 
+def _swap_data() -> None:
+    for swap in json.loads(DATA_SWAPS.read_text()) if DATA_SWAPS.exists() else ():
+        prepared, present, kept = map(Path, swap)
+        if prepared.exists():
+            if present.exists():
+                present.rename(kept)
+            prepared.rename(present)
+
+
 def _finish() -> None:
+    _swap_data()
     _run("git", "-c", "core.fsync=all", "reset", "--quiet", "--hard", NEXT_COMMIT)
     for folder in DOWNLOADED:
         if (NEXT / folder).exists():
@@ -196,7 +224,7 @@ if __name__ == "__main__":
             if UNFINISHED.exists():
                 for left in (*HERE.glob(".git/*.lock"), *HERE.glob(".git/refs/**/*.lock"), Path(".git/index")):
                     left.unlink(missing_ok=True)
-                _run("git", "read-tree", COMMIT_BEFORE)  # with a fresh index, git writes every file again
+                _run("git", "read-tree", COMMIT_LEFT)  # with a fresh index, git writes every file again
                 _finish()
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"The upgrade can't be finished: {error}\nCorrect that, then run `make upgrade` again.")

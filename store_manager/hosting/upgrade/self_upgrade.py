@@ -50,13 +50,13 @@ CHECK_TIMEOUT_S = 1200
 
 def upgrade() -> None:
     """Upgrade this checkout to the newest commit of its branch. Raises ClickException."""
-    _require_shop_in_checkout()
+    require_shop_in_checkout()
     try:
         with version_switch.working_alone(), ExitStack() as stack:
             if UNFINISHED.exists():
                 raise click.ClickException("An upgrade was interrupted. `make upgrade` finishes it.")
-            _clean_up()
-            stack.callback(_clean_up)
+            clean_up()
+            stack.callback(clean_up)
             if commit := _fetch():
                 membership = member_state.find()
                 if membership and (membership.roster.is_shared or not membership.has_node):
@@ -72,7 +72,7 @@ def upgrade() -> None:
 
 
 def _upgrade_to(commit: str) -> None:
-    settings, timeout_s = load(), CHECK_TIMEOUT_S * (1 + _require_room() / 2**30)
+    settings, timeout_s = load(), CHECK_TIMEOUT_S * (1 + require_room() / 2**30)
     click.echo(f"Downloading {commit}. The shop can sell meanwhile.")
     _download()
     if (membership := member_state.find()) and membership.roster.step != GrowthStep.WAITING:
@@ -80,7 +80,7 @@ def _upgrade_to(commit: str) -> None:
     was_running, was_ready = version_switch.is_store_running(), readiness.is_ready(settings)
     with version_switch.locking(PAUSE):
         click.echo("The store pauses while the new version is checked on a copy. Tills sell offline meanwhile.")
-        _await_pause()
+        await_pause()
         if fault := _check(timeout_s):
             raise click.ClickException(f"{fault}\nThe shop goes back to its present version, with all its data.")
         _require_no_changes()
@@ -90,14 +90,14 @@ def _upgrade_to(commit: str) -> None:
     click.echo("The store starts again." if was_running else "The store was stopped before. Start it as usual.")
     if was_running and was_ready:
         if not launcher.comes_back(settings, timeout_s):
-            raise click.ClickException(f"The store did not start: `make log` says why. To roll back, see {MANUAL}.")
+            raise click.ClickException("The store did not start: `make log` says why. `make rollback` goes back.")
         click.echo("The store is ready.")
 
 
 def _upgrade_one_of_several(commit: str) -> None:
     """Try the new version on the shop itself, because a copy of one node has no quorum. Only the code can go back."""
     settings = load()
-    _require_room(copies=0)
+    require_room(copies=0)
     click.echo(f"Downloading {commit}. The shop can sell meanwhile.")
     _download()
     was_ready = readiness.is_ready(settings)
@@ -105,7 +105,7 @@ def _upgrade_one_of_several(commit: str) -> None:
     with version_switch.locking(UPGRADING), _taking_turn(settings) if member_state.is_shared() else nullcontext():
         click.echo("This machine restarts with the new version. The other machines sell meanwhile.")
         with version_switch.locking(PAUSE):
-            _await_pause()
+            await_pause()
             _require_no_changes()
             version_switch.switch()
         if was_ready and not (
@@ -113,7 +113,7 @@ def _upgrade_one_of_several(commit: str) -> None:
             and all(presence.responds(settings, one, PAGE_TIMEOUT_S) for one in PAGES)
         ):
             with version_switch.locking(PAUSE):
-                _await_pause()
+                await_pause()
                 version_switch.switch_back()
             raise click.ClickException(
                 "The new version does not work here, and `make log` says why. This machine has its former version "
@@ -136,7 +136,7 @@ def _taking_turn(settings: Settings) -> Iterator[None]:
     with closing(database), leases.hold(machine_states.TURN_LEASE) as is_mine:
         if not is_mine:
             raise click.ClickException("Another machine of the shop is being upgraded or restarted. Wait for it.")
-        if not _has_running_node():
+        if not has_running_node():
             if sum(one.schema_version is not None for one in database.health().nodes) < FULL_COUNT - 1:
                 raise refusal
         elif not ((state := machine_states.find(settings)) and state.may_fail):
@@ -144,7 +144,8 @@ def _taking_turn(settings: Settings) -> Iterator[None]:
         yield
 
 
-def _require_shop_in_checkout() -> None:
+def require_shop_in_checkout() -> None:
+    """Raise ClickException unless this is the git clone of a shop, and its owner runs the command."""
     if not (CHECKOUT / ".git").is_dir():
         step = "install the new package with pip"
         if (CHECKOUT / "Makefile").exists():
@@ -154,20 +155,20 @@ def _require_shop_in_checkout() -> None:
             f"Then {step}, and start the store. See {MANUAL}."
         )
     if Path.cwd() != CHECKOUT or CHECKOUT.stat().st_uid != os.geteuid():
-        raise click.ClickException(f"Run `make upgrade` in {CHECKOUT}, as the user who owns it, and without sudo.")
+        raise click.ClickException(f"Run the command in {CHECKOUT}, as the user who owns it, and without sudo.")
     if local_nodes.are_used() and member_state.exists():  # such a machine may be waiting for its node
         return
     if not local_nodes.are_used() or not local_nodes.list_shops():
         raise click.ClickException(
             f"The shop's data are not in {machine_files.HOME.path}. Set LAB_HOME, or see {MANUAL}."
         )
-    if version_switch.is_store_running() and not _has_running_node():
+    if version_switch.is_store_running() and not has_running_node():
         raise click.ClickException(
             f"The store runs, but no node in {machine_files.HOME.path} does. Stop the store, or set its LAB_HOME."
         )
 
 
-def _git(*arguments: str, failure: str | None = "git has failed.") -> str:
+def git(*arguments: str, failure: str | None = "git has failed.") -> str:
     """Return git's output. If git fails, raise the `failure`; without one, return an empty text."""
     done = subprocess.run(["git", "-c", "core.fsync=all", *arguments], capture_output=True, text=True, check=False)  # noqa: S603, S607
     if done.returncode and failure:
@@ -177,23 +178,23 @@ def _git(*arguments: str, failure: str | None = "git has failed.") -> str:
 
 def _fetch() -> str | None:
     """Return the newest commit, if this folder lacks it. A detached HEAD follows the default branch."""
-    has_branch = _git("rev-parse", "@{upstream}", failure=None)
-    _git("fetch", *(() if has_branch else ("origin", "HEAD")), failure="The download failed. Check the network.")
-    _git("update-ref", NEXT_COMMIT, "@{upstream}" if has_branch else "FETCH_HEAD")
-    if not _git("rev-list", f"HEAD..{NEXT_COMMIT}"):
+    has_branch = git("rev-parse", "@{upstream}", failure=None)
+    git("fetch", *(() if has_branch else ("origin", "HEAD")), failure="The download failed. Check the network.")
+    git("update-ref", NEXT_COMMIT, "@{upstream}" if has_branch else "FETCH_HEAD")
+    if not git("rev-list", f"HEAD..{NEXT_COMMIT}"):
         return None
     _require_no_changes()
-    return _git("rev-parse", "--short=12", NEXT_COMMIT)
+    return git("rev-parse", "--short=12", NEXT_COMMIT)
 
 
 def _require_no_changes() -> None:
     failure = f"This folder has changes of its own. Undo them, or upgrade by hand ({MANUAL})."
-    _git("diff", "--stat", "--exit-code", "HEAD", failure=failure)
-    _git("merge-base", "--is-ancestor", "HEAD", NEXT_COMMIT, failure=failure)
-    _git("read-tree", "--dry-run", "-m", "-u", "HEAD", NEXT_COMMIT, failure=failure)  # a new file may be in the way
+    git("diff", "--stat", "--exit-code", "HEAD", failure=failure)
+    git("merge-base", "--is-ancestor", "HEAD", NEXT_COMMIT, failure=failure)
+    git("read-tree", "--dry-run", "-m", "-u", "HEAD", NEXT_COMMIT, failure=failure)  # a new file may be in the way
 
 
-def _require_room(copies: int = 1) -> int:
+def require_room(copies: int = 1) -> int:
     """Return the bytes of the shop's data, if the disk has room for a copy and for the download."""
     shops = [local_nodes.find_cluster(nodes).directory for nodes in local_nodes.list_shops()]
     # The running node deletes files meanwhile, which `du` reports as an error.
@@ -201,38 +202,48 @@ def _require_room(copies: int = 1) -> int:
     size_bytes = 1024 * int(sizes.splitlines()[-1].split()[0])
     for folder, needed_bytes in ((machine_files.HOME.path, copies * size_bytes + SPARE_BYTES), (CHECKOUT, SPARE_BYTES)):
         if shutil.disk_usage(folder).free < needed_bytes:
-            raise click.ClickException(f"The upgrade needs {needed_bytes // 2**20:,} MB free in {folder}. Make room.")
+            raise click.ClickException(f"This needs {needed_bytes // 2**20:,} MB free in {folder}. Make room.")
     return size_bytes
 
 
 def _download() -> None:
     """Install the new version in `NEXT`, with the owner's own migrations and modules."""
-    NEXT.mkdir()
-    _git("archive", f"--output={NEXT / 'code.tar'}", NEXT_COMMIT)
-    subprocess.run(["tar", "-xmf", "code.tar"], cwd=NEXT, check=True)  # noqa: S607
-    for name in _git("ls-files", "-z", "--others", "--exclude-standard", "migrations", "store_manager").split("\0")[
-        :-1
-    ]:
+    unpack()
+    for name in git("ls-files", "-z", "--others", "--exclude-standard", "migrations", "store_manager").split("\0")[:-1]:
         (NEXT / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(name, NEXT / name)
+    install()
+
+
+def unpack() -> None:
+    """Put the files of `NEXT_COMMIT` into `NEXT`."""
+    NEXT.mkdir()
+    git("archive", f"--output={NEXT / 'code.tar'}", NEXT_COMMIT)
+    subprocess.run(["tar", "-xmf", "code.tar"], cwd=NEXT, check=True)  # noqa: S607
+
+
+def install() -> None:
+    """Download the packages and the jars of the version in `NEXT`. Raises ClickException."""
     python = os.environ.get("PYTHON") or vars(sys)["_base_executable"]
     for command in (["make", "--silent", "-C", str(NEXT), "install", f"PYTHON={python}"], _step_of(NEXT, "download")):
         if subprocess.call(command, close_fds=False):  # noqa: S603
-            raise click.ClickException("The new version could not be installed (see above). Nothing was changed.")
+            raise click.ClickException("That version could not be installed (see above). Nothing was changed.")
 
 
 def _step_of(version: Path, name: str) -> list[str]:
     return [str(CHECKOUT / version / VENV / "bin/python"), "-I", "-m", "store_manager.cli.upgrade_checks", name]
 
 
-def _has_running_node() -> bool:
+def has_running_node() -> bool:
+    """Tell whether a node of this folder's shops runs."""
     clusters = map(local_nodes.find_cluster, local_nodes.list_shops())
     return any(cluster.process(node) for cluster in clusters for node in cluster.nodes)
 
 
-def _await_pause() -> None:
-    if not version_switch.await_pause() or _has_running_node():
-        raise click.ClickException("The store did not pause. Stop it, then run `make upgrade` again.")
+def await_pause() -> None:
+    """Wait until the store and its nodes have stopped. Hold `PAUSE` meanwhile. Raises ClickException."""
+    if not version_switch.await_pause() or has_running_node():
+        raise click.ClickException("The store did not pause. Stop it, then run the command again.")
 
 
 def _check(timeout_s: float) -> str | None:
@@ -251,14 +262,20 @@ def _check(timeout_s: float) -> str | None:
 def _try_on_copy(version: Path, timeout_s: float) -> set[str] | None:
     """Return the findings of a version on a fresh copy of the data, or None if it does not work."""
     trial = data_copies.make_trial()
-    with socket.create_server(("127.0.0.1", 0)) as free:  # on the usual port, an import would write into the copy
-        environment = os.environ | {machine_files.HOME_VARIABLE: str(trial), "LAB_CQL_PORT": str(free.getsockname()[1])}
+    environment = point_at_copy(trial)
     if subprocess.call(_step_of(version, "check"), env=environment, close_fds=False, timeout=timeout_s):  # noqa: S603
         return None
     return set(machine_files.TRIAL_FINDINGS.inside(trial).read())
 
 
-def _clean_up() -> None:
-    version_switch.remove(data_copies.find_trial())
+def point_at_copy(trial: Path) -> dict[str, str]:
+    """Return the environment of a process that runs the nodes of a copy."""
+    with socket.create_server(("127.0.0.1", 0)) as free:  # on the usual port, an import would write into the copy
+        return os.environ | {machine_files.HOME_VARIABLE: str(trial), "LAB_CQL_PORT": str(free.getsockname()[1])}
+
+
+def clean_up() -> None:
+    """Delete the other version and the trial's copy, unless an interrupted switch needs them."""
     if not UNFINISHED.exists():
+        version_switch.remove(data_copies.find_trial())
         version_switch.remove(NEXT)

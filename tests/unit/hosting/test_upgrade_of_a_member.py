@@ -76,7 +76,7 @@ def test_a_broken_page_takes_the_version_back_but_a_slow_one_does_not(tmp_path, 
 
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("LAB_HOME", str(tmp_path))
-    for step in ("_require_room", "_download", "_await_pause", "_require_no_changes"):
+    for step in ("require_room", "_download", "await_pause", "_require_no_changes"):
         monkeypatch.setattr(self_upgrade, step, Mock())
     monkeypatch.setattr(version_switch, "switch", switch := Mock())
     monkeypatch.setattr(version_switch, "switch_back", switch_back := Mock())
