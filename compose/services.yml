@@ -70,6 +70,16 @@ services:
       LOG_FORMAT: ${LOG_FORMAT:-json}
       LOG_LEVEL: ${LOG_LEVEL:-INFO}
 
+  backup:
+    <<: *store
+    command: [backup, /backups, --every-hours, "1", --keep, "14"]
+    restart: unless-stopped
+    # Docker creates the volume for root.
+    user: root
+    # The store takes a backup on the disk of its working directory for one that stays on this machine.
+    working_dir: /backups
+    healthcheck: { disable: true }
+
   # Only one service of a file builds the image. Several that build one tag at once can fail with "already exists".
   store-with-build:
     <<: *store

@@ -1,6 +1,7 @@
 # The store on three Cassandra nodes, each row on all of them, at http://127.0.0.1:5000; any node may stop:
 # docker compose -f compose/three-nodes.yml up --build
-# `down` keeps the data, `down --volumes` removes them. The nodes start one after the other: about a minute each.
+# `down` keeps the data and their backups, `down --volumes` removes both.
+# The nodes start one after the other: about a minute each.
 services:
   cassandra-1:
     extends: &cassandra { file: services.yml, service: cassandra }
@@ -57,7 +58,15 @@ services:
     # Callers need no key, so nobody but this machine may reach it.
     ports: ["127.0.0.1:5000:5000"]
 
+  backup:
+    extends: { file: services.yml, service: backup }
+    environment: *settings
+    volumes: ["three-nodes-backups:/backups"]
+    depends_on:
+      schema: { condition: service_completed_successfully }
+
 volumes:
+  three-nodes-backups:
   three-nodes-1:
   three-nodes-2:
   three-nodes-3:

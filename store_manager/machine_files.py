@@ -323,7 +323,7 @@ STORE_FOLDER = _StoreFolder(Path(), "", reset=Reset.NEVER)
 ENV_FILE = PrivateFile(STORE_FOLDER, ".env", TEXT, is_durable=True, reset=Reset.NEVER)
 """The settings. The owner edits it too, so `settings/env_files.py` parses it."""
 RESTORE_SHEET = PrivateFile(STORE_FOLDER, "restore-sheet.txt", TEXT, is_durable=True, reset=Reset.NEVER)
-"""The steps of a restore, with the backups' secret key, until the owner has printed them."""
+"""The steps of a restore, with the backups' secret key, until the owner has shown her copy."""
 
 # `hosting/system/version_switch.py` runs without this package, so it repeats these paths. A test compares them.
 UPGRADE = Folder(STORE_FOLDER, ".upgrade", reset=Reset.NEVER)
@@ -352,6 +352,9 @@ RESTORE_TRIAL = PrivateFile(HOME, "restore-trial", TEXT, is_durable=True, reset=
 RESCUE_KEY = Entry(HOME, "rescue.key", reset=Reset.NEVER)
 """It opens a rescued shop without a restore sheet. `encryption.write_key_file` writes it once, and never over a key."""
 BACKUPS_BEFORE_UPGRADE = Folder(HOME, "before-upgrade", reset=Reset.NEVER)
+BACKUPS = Folder(HOME, "backups", reset=Reset.NEVER)
+DEFAULT_BACKUPS = Folder(BACKUPS, "{}", reset=Reset.NEVER)
+"""The backups of `run` without BACKUP_TO, by the name of the shop's folder, or else by the keyspace."""
 DATED_COPY = Folder(HOME, "copy-{}", reset=Reset.NEVER)
 """The shops as they were before an upgrade, by its time."""
 SET_ASIDE_SHOP = Folder(HOME, "store-{}.until-{}", reset=Reset.NEVER)

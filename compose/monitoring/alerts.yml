@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: "A repair is overdue. /health says which one."
 
+      - alert: StoreDiskNearlyFull
+        expr: max(store_disk_nearly_full) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "A disk is nearly full, and a full disk stops sales. Make room."
+
       - alert: StoreBackupOverdue
         expr: max(store_backup_overdue) > 0
         for: 10m

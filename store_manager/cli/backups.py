@@ -12,11 +12,13 @@ import click
 from store_manager import logs
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, StoreError
-from store_manager.hosting.system import backup_identity, node_management
+from store_manager.hosting.run import default_backups
+from store_manager.hosting.system import backup_identity, key_handover, node_management, restore_sheet
 from store_manager.maintenance.backups import disk_marker, encryption, saving, storages
 from store_manager.maintenance.backups.dated_backups import Retention
 from store_manager.maintenance.backups.schedules import CHECK_EVERY_S, Schedule
 from store_manager.maintenance.backups.targets import Target
+from store_manager.services.system import backup_keys
 from store_manager.settings import Settings, load, trials
 from store_manager.utils import signals
 from store_manager.utils.progress import showing_rows
@@ -34,11 +36,12 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
 
     FILE may be a folder or s3://BUCKET/FOLDER, and is BACKUP_TO by default. There, the backup gets a name with the date
     and time, and may be an increment (BACKUP_INCREMENTS).
-    It contains the customers' data, and is encrypted only if BACKUP_PUBLIC_KEYS is set.
+    It contains the customers' data, and is encrypted once `store-manager backup-key` has confirmed a key.
     """
     logs.configure("ERROR", "console")
     settings = saving.with_long_timeouts(load())
     _refuse_trial()
+    settings = settings if address else default_backups.with_default_of_only_shop(settings)
     if not (address or settings.backup_to):
         raise click.UsageError("Name a FILE, or set BACKUP_TO.")
     if thin and not keep:
@@ -53,7 +56,7 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
             raise click.UsageError("--new-disk is only for the folder BACKUP_TO of a shop of `setup`.")
         disk_marker.accept(target.storage, click.echo)
     if every_hours is None:
-        _describe(_save(settings, target), target)
+        _describe(_save(settings, target))
         return
     schedule = Schedule(settings, target, timedelta(hours=every_hours))
     while True:
@@ -61,7 +64,7 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
             with showing_rows() as report:
                 made = schedule.save_if_due(report)
             if made:
-                _describe(made, target)
+                _describe(made)
         except StoreError as error:
             click.echo(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error.message}", err=True)
         time.sleep(CHECK_EVERY_S)
@@ -83,9 +86,13 @@ def _refuse_trial() -> None:
         raise click.ClickException(f"{trials.NOTICE}. It makes no backup, which could be taken for the shop's.")
 
 
-def _describe(saved: saving.Saved, target: Target) -> None:
+def _describe(saved: saving.Saved) -> None:
     content = f"{saved.manifest.rows:,} rows of keyspace {saved.manifest.keyspace}, {saved.size_bytes:,} bytes"
-    click.echo(f"{saved.address}: {content}, {'encrypted, ' if target.recipients else ''}verified")
+    click.echo(f"{saved.address}: {content}, {'encrypted, ' if saved.is_encrypted else ''}verified")
+    if not saved.is_encrypted and storages.is_remote(saved.address):
+        click.echo(
+            "It is not encrypted, so the storage's provider can read it. Run `store-manager backup-key`.", err=True
+        )
     if saved.damage:
         click.echo(f"Warning: {saved.damage}. So this backup is a full one. Check the disk.", err=True)
     if saved.unsaved:
@@ -94,20 +101,41 @@ def _describe(saved: saving.Saved, target: Target) -> None:
 
 @click.command("backup-key")
 @click.argument("file", required=False, type=click.Path(dir_okay=False, path_type=Path))
-def backup_key(file: Path | None) -> None:
-    """Create the key that encrypts backups.
+@click.option("--confirm", "is_copy", is_flag=True, help="Create no key. Confirm your copy: the one in FILE, or typed.")
+def backup_key(file: Path | None, *, is_copy: bool) -> None:
+    """Create the key that encrypts backups, and confirm your copy of it. The store must run.
 
-    The secret key goes into FILE, best on a USB stick. Without FILE, it is only printed.
+    It shows the secret key, or writes it into the restore sheet of a shop of `setup`, and then asks for your copy.
+    Only a confirmed key encrypts. It replaces the one that this command has confirmed before.
+
+    With FILE, best on a USB stick, it only writes the key there. Then confirm that file with --confirm.
     """
+    if file and not is_copy:
+        _write_key(file)
+        return
+    logs.configure("ERROR", "console")
+    settings = load()
+    with closing(connections.connect(settings)):
+        public_key = _take_copy(settings, file) if is_copy else key_handover.hand_over(settings)
+        if public_key is None:
+            raise click.ClickException("No copy was confirmed. When you have one, add --confirm to this command.")
+        backup_keys.confirm(public_key)
+    key_handover.finish()
+
+
+def _write_key(file: Path) -> None:
     secret, public = encryption.create_key()
-    if file is None:
-        click.echo(f"Your secret key is shown only now:\n\n    {secret}\n")
-    else:
-        encryption.write_key_file(file, secret, public)
-        click.echo(f"Your secret key is in {file}.\n")
+    encryption.write_key_file(file, secret, public)
     click.echo(
-        "1. Keep two copies of it away from this machine, such as on paper and in a password manager.\n"
-        "   Without it, nobody can restore a backup. This machine does not need it.\n"
-        "2. Put this line into .env, and restart the store:\n\n"
+        f"Your secret key is in {file}.\n\n"
+        "1. Keep two copies of it away from this machine. Without it, nobody can restore an encrypted backup.\n"
+        "2. Run `store-manager backup-key --confirm COPY`. Or put this line into .env, and restart the store:\n\n"
         f"    BACKUP_PUBLIC_KEYS={public}"
     )
+
+
+def _take_copy(settings: Settings, file: Path | None) -> str | None:
+    expected = restore_sheet.find_public_key()
+    if file:
+        return key_handover.read_copy(settings, file, expected)
+    return key_handover.ask_for_copy(settings, expected, "The backups will be encrypted for this key.")

@@ -45,7 +45,7 @@ def run(
 ) -> None:
     """Start the store with its own Cassandra nodes; Ctrl-C stops everything.
 
-    It restarts a node that dies, and backs up into BACKUP_TO if that is set. A new shop has three replicas, so one
+    It restarts a node that dies, and backs up into BACKUP_TO, by default into .lab/backups. With --nodes 3, one
     node may fail. With --nodes 5 and CASSANDRA_REPLICATION_FACTOR=5, two may. A shop of `setup` also audits itself,
     and keeps serving its pages while its node can't start.
 

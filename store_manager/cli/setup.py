@@ -55,6 +55,7 @@ def setup(
     It offers to mount a disk for the backups, but not with --yes. It never formats one.
 
     For a new place of the backups, it writes restore-sheet.txt. That sheet has all that --restore asks for.
+    Backups are encrypted once you have shown your copy of it, here or to `store-manager backup-key`.
     """
     if source is not None and not source.strip():
         raise click.BadParameter("is empty", param_hint="--restore")

@@ -37,6 +37,7 @@ GAUGES: dict[str, tuple[str, tuple[str, ...]]] = {
     "store_repairs_overdue": ("How many kinds of repair are overdue", ()),
     "store_events_lag_seconds": ("How far the event feed is behind; absent until recovery has run", ()),
     "store_backup_age_seconds": ("Time since the last good backup began; absent without one", ()),
+    "store_disk_nearly_full": ("1 if the watched disk has less than DISK_ALARM_MB", ()),
     "store_backup_overdue": ("1 if there is no backup within BACKUP_ALARM_HOURS", ()),
 }
 """The description and labels of each gauge. They are measured for each scrape, so no worker keeps them."""

@@ -237,7 +237,7 @@ class Settings:
         unit="h",
     )
     backup_alarm_hours: int = _declare(
-        0,
+        36,
         "Age of the last backup after which `/health` reports it as overdue; 0: never",
         between(0, 8760, int),
         unit="h",
@@ -248,9 +248,7 @@ class Settings:
         between(0, 3600, float),
         unit="s",
     )
-    backup_to: str = _declare(
-        "", "Folder or `s3://BUCKET/FOLDER` into which `run` backs up; empty: no scheduled backups", TEXT
-    )
+    backup_to: str = _declare("", "Folder or `s3://BUCKET/FOLDER` into which `run` backs up; empty: .lab/backups", TEXT)
     backup_every_hours: int = _declare(
         1,
         "Interval of those backups; slow ones wait ten times their duration, up to a day",
@@ -270,7 +268,7 @@ class Settings:
     )
     backup_public_keys: tuple[str, ...] = _declare(
         (),
-        "Keys for which every backup is encrypted, from `store-manager backup-key`; a storage needs one",
+        "Keys for which every backup is encrypted, besides the one that `store-manager backup-key` has confirmed",
         list_of(r"age1[a-z0-9]{58}", "public keys of 62 characters that begin with age1"),
     )
     backup_s3_endpoint: str = _declare(

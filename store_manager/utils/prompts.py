@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
@@ -15,9 +16,38 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
 
+_CLEAR = "\x1b[H\x1b[J"
+"""It erases from the top down. Some terminals answer an erasure of the whole screen by scrolling it away."""
+TO_SECOND_SCREEN, TO_FIRST_SCREEN = f"\x1b[?1049h{_CLEAR}", f"{_CLEAR}\x1b[?1049l"
+
+
 def has_terminal() -> bool:
     """Tell whether a person types the answers, and not a script."""
     return sys.stdin is not None and sys.stdin.isatty()
+
+
+def can_erase() -> bool:
+    """Tell whether a person reads the output on a screen that can be erased, and no pipe keeps a copy."""
+    return has_terminal() and sys.stdout.isatty() and os.environ.get("TERM") != "dumb"
+
+
+@contextmanager
+def private_screen() -> Iterator[None]:
+    """Show the block's text on the terminal's second screen, which has no scrollback, and erase it afterwards."""
+    click.echo(TO_SECOND_SCREEN, nl=False)
+    try:
+        yield
+    finally:
+        click.echo(TO_FIRST_SCREEN, nl=False)
+
+
+def ask_privately(question: str, parse: Callable[[str], str], default: str | None = None) -> str:
+    """Ask for a secret that is too long to type unseen. It is shown only where it can be erased afterwards."""
+    questions = Questions(is_asking=True)
+    if not can_erase():
+        return questions.text(question, default, parse, secret=has_terminal())
+    with private_screen():
+        return questions.text(question, default, parse)
 
 
 @contextmanager

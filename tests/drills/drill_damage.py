@@ -26,6 +26,7 @@ from tests.support.database import java_options
 from tests.support.hosting import damages, run_shops
 from tests.support.hosting.cluster_commands import ROOT, SCRIPT
 from tests.support.hosting.nodes import talk_to
+from tests.support.hosting.sheets import encrypt_for_sheet
 from tests.support.waiting import eventually
 
 NETWORK, SEED = "127.0.94", os.environ.get("SEED", "1")
@@ -57,6 +58,7 @@ class Shop(run_shops.Shop):
         del self.options["env"]["CASSANDRA_HOSTS"]
         (base / "backups").mkdir()
         self.must("setup", "--yes", "--no-autostart", "--address", "127.0.0.1", "--backup-to", base / "backups")
+        encrypt_for_sheet(self.folder)
         copy(self.find(".lab/certificates/*/root.crt"), base / "root.crt")
 
     def must(self, *arguments):

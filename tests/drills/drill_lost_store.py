@@ -180,11 +180,11 @@ def set_up(machine, storage):
     machine.answer("Where do backups go?", storage.address)
     for question, answer in (("URL", storage.endpoint), ("region", ""), ("access key", ACCESS_KEY), ("secret", SECRET)):
         machine.answer(question, answer)
-    assert "A backup was made" in machine.read("Do you have your copy?")
-    assert len(storage.list_names()) == 1
+    machine.read("Type the secret key from your copy")
     sheet = (machine.folder / "restore-sheet.txt").read_text()
-    machine.answer("Do you have your copy?", "y")
-    machine.read("The sheet is deleted")
+    machine.answer("Enter skips this", re.search(r"AGE-SECRET-KEY-\w+", sheet)[0])
+    assert "The sheet is deleted" in machine.read("A backup was made, encrypted")
+    assert len([name for name in storage.list_names() if name.endswith(".age")]) == 1
     return sheet
 
 

@@ -20,6 +20,7 @@ CASES = {
     "StoreNodeUnsafe": ('store_node_unsafe_setting{node="a",setting="commitlog_sync"}', "_x20", "1x20"),
     "StoreClocksDiffer": ('store_node_clock_skew_seconds{node="a"}', "0.1x20", "-2x20"),
     "StoreRepairOverdue": ("store_repairs_overdue", "0x20", "1x20"),
+    "StoreDiskNearlyFull": ("store_disk_nearly_full", "0x20", "1x20"),
     "StoreBackupOverdue": ("store_backup_overdue", "0x20", "1x20"),
 }
 """For each alert a series, with its values in a healthy store and with the fault."""

@@ -37,6 +37,19 @@ def test_one_service_builds_the_image_and_the_store_and_the_backup_wait_for_it(f
         assert "schema" in services[name]["depends_on"]
 
 
+@pytest.mark.parametrize("file", ["one-node.yml", "three-nodes.yml", "shop.yml", "machine/compose.yml"])
+def test_every_store_is_backed_up_into_a_volume_without_being_asked(file):
+    backup = read_services(COMPOSE / file)["backup"]
+    assert (backup["command"][0], "--every-hours" in backup["command"], "profiles" in backup) == ("backup", True, False)
+    assert [volume for volume in backup["volumes"] if volume.endswith(":/backups")]
+
+
+def test_git_ignores_the_passwords_that_machines_create_writes_into_a_clone():
+    machines = main.get_command(None, "machines")
+    [folder] = [option.default for option in machines.commands["create"].params if option.name == "output"]
+    assert f"/{folder}/" in (ROOT / ".gitignore").read_text().splitlines()
+
+
 @pytest.mark.parametrize(
     ("page", "image", "file"),
     [

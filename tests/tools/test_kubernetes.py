@@ -66,6 +66,18 @@ def test_the_component_keeps_as_many_backups_as_the_setting_does_by_default():
     assert read("maintenance/kustomization.yaml")[0]["configMapGenerator"][0]["literals"] == [f"BACKUP_KEEP={default}"]
 
 
+def test_the_overlay_of_the_manual_backs_up_into_a_volume():
+    manual = (ROOT / "docs/how-to/kubernetes.md").read_text(encoding="utf-8")
+    assert "resources: [../base]\n   components: [../maintenance, ../backup-volume]\n" in manual
+    [claim], [patch] = read("backup-volume/claim.yaml"), read("backup-volume/pod.yaml")
+    pod = patch["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    [defaults] = read("backup-volume/kustomization.yaml")[0]["configMapGenerator"]
+    assert pod["volumes"][0]["persistentVolumeClaim"]["claimName"] == claim["metadata"]["name"]
+    assert defaults["literals"] == [f"BACKUP_TO={pod['containers'][0]['volumeMounts'][0]['mountPath']}"]
+    sources = [source for pod in SCHEDULED_PODS for source in pod["containers"][0]["envFrom"]]
+    assert all(source["secretRef"]["optional"] for source in sources if "secretRef" in source)
+
+
 @pytest.mark.parametrize(
     ("tag", "status", "exported"),
     [(f"v{__version__}", 0, f"IMAGE=ghcr.io/lea/store-manager:{__version__}\n"), (f"v{__version__}1", 1, "")],

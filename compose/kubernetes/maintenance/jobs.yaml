@@ -19,7 +19,7 @@ spec:
               envFrom:
                 - configMapRef: { name: store-manager-backup-defaults }
                 - configMapRef: { name: store-manager }
-                - secretRef: { name: store-manager-bucket }
+                - secretRef: { name: store-manager-bucket, optional: true }
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -61,6 +61,7 @@ spec:
             - name: store
               args: [restore, $(BACKUP_TO), --key, /backup-key/key, --yes]
               envFrom:
+                - configMapRef: { name: store-manager-backup-defaults }
                 - configMapRef: { name: store-manager }
-                - secretRef: { name: store-manager-bucket }
+                - secretRef: { name: store-manager-bucket, optional: true }
               volumeMounts: [{ name: backup-key, mountPath: /backup-key, readOnly: true }]

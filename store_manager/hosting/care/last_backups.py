@@ -13,7 +13,7 @@ from store_manager.errors import NodeError, StoreError
 from store_manager.hosting.care import phases
 from store_manager.hosting.run import local_nodes
 from store_manager.maintenance.backups import dated_backups
-from store_manager.services.system import alarms, backup_records
+from store_manager.services.system import alarms, backup_deadlines, backup_records
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -77,7 +77,7 @@ def list_faults(settings: Settings, last: LastBackup) -> Iterator[str]:
     elif _is_overdue(settings, last):
         yield "The last backup is too old. Run `store-manager backup`, which says why if it fails."
     elif settings.store_address and not settings.backup_to:
-        yield "The shop makes no automatic backups. Run `make setup`, and choose a place for them."
+        yield "The backups stay on the shop's own disk. Run `make setup`, and choose another place for them."
 
 
 def _is_overdue(settings: Settings, last: LastBackup) -> bool:
@@ -85,5 +85,5 @@ def _is_overdue(settings: Settings, last: LastBackup) -> bool:
         return False
     age = clocks.system_time() - last.began_at
     if settings.backup_alarm_hours:
-        return age > timedelta(hours=settings.backup_alarm_hours)
-    return bool(settings.backup_to) and age > timedelta(hours=settings.backup_every_hours) + LONGEST_DELAY
+        return age > timedelta(hours=backup_deadlines.find_limit_hours(settings))
+    return age > timedelta(hours=settings.backup_every_hours) + LONGEST_DELAY

@@ -12,12 +12,13 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import log_outages, logs, readiness
+from store_manager import log_outages, logs, machine_files, readiness
 from store_manager.database import connections
 from store_manager.hosting.network import owner_links, qr_codes, short_address
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import (
     busy_ports,
+    default_backups,
     deployments,
     outage_server,
     scheduled_audits,
@@ -81,7 +82,7 @@ def run(
     # These can fail, so they come before the nodes, which take long to start.
     settings.check_certificate()
     busy_ports.require_free(settings)
-    backup_target = scheduled_backups.find_target(settings)
+    backup_target = scheduled_backups.find_target(default_backups.with_default(settings, nodes))
     with deployment.monitoring(settings) as settings, alarm_mails.mailing(settings), ExitStack() as fetched:
         backup = fetched.enter_context(restore_dialog.fetch(address, settings, key)) if address else None
         if backup:
@@ -101,7 +102,10 @@ def run(
                     fetched.close()
                     version_switch.restart_variables[IS_RESTORED] = "1"
                     backup, upgrade_backup = None, False
-                _serve(deployment, connected, confirm, backup_target, stand_in, worker, upgrade_backup=upgrade_backup)
+                _prepare(deployment, connected, confirm, upgrade_backup=upgrade_backup)
+                backed_up = default_backups.with_default(connected, nodes)
+                default_backups.prepare(backed_up, nodes)
+                _serve(deployment, backed_up, backup_target, stand_in, worker)
 
         if settings.store_address and not backup:
             stand_in.keep_trying(lambda: deployment.run_guarded(settings, run_store))
@@ -109,17 +113,8 @@ def run(
             deployment.run_guarded(settings, run_store)
 
 
-def _serve(
-    deployment: Deployment,
-    settings: Settings,
-    confirm: tuple[str, ...],
-    backup_target: Target | None,
-    stand_in: outage_server.StandIn,
-    worker: early_worker.EarlyWorker | None,
-    *,
-    upgrade_backup: bool,
-) -> None:
-    """Prepare the store on its running nodes, and serve until it ends."""
+def _prepare(deployment: Deployment, settings: Settings, confirm: tuple[str, ...], *, upgrade_backup: bool) -> None:
+    """Bring the store on its running nodes up to this version."""
     _log_only_warnings(settings)
     deployment.mute_explained_warnings(settings)
     try:
@@ -129,11 +124,21 @@ def _serve(
     except (MigrationChanged, NodeAway) as error:
         deployment.handle_refused_sync(error)
     deployment.prepare_to_serve(settings)
+
+
+def _serve(
+    deployment: Deployment,
+    settings: Settings,
+    backup_target: Target | None,
+    stand_in: outage_server.StandIn,
+    worker: early_worker.EarlyWorker | None,
+) -> None:
+    """Serve the prepared store until it ends."""
     if sys.stderr.isatty():
         logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
     link = owner_links.create_if_needed(settings) if _may_show_link(settings) else None
     stand_in.make_way()
-    threading.Thread(target=_announce, args=(deployment, settings, link), daemon=True).start()
+    threading.Thread(target=_announce, args=(settings, link), daemon=True).start()
     with (
         scheduled_backups.scheduled(deployment, settings, backup_target),
         scheduled_audits.scheduled(deployment, settings),
@@ -219,7 +224,7 @@ def _summarizing(report: Callable[[str], None]) -> Callable[[SyncProgress], None
     return show
 
 
-def _announce(deployment: Deployment, settings: Settings, link: str | None) -> None:
+def _announce(settings: Settings, link: str | None) -> None:
     """Print the store's address as soon as it is ready, and the owner's link if there is one."""
     url, started_s, is_slow = owner_links.find_url(settings), time.monotonic(), False
     while not readiness.is_ready(settings):
@@ -232,10 +237,10 @@ def _announce(deployment: Deployment, settings: Settings, link: str | None) -> N
     console.print(f"The store is ready: [bold]{url}/[/bold]{hint}", soft_wrap=True)
     if trials.is_here():
         console.print(f"{trials.NOTICE}, not the shop.")
-    elif deployment.is_only_server() and not settings.backup_to:
-        console.print("This machine has the only copy of the data.")
+    elif Path(settings.backup_to).parent == machine_files.BACKUPS.path.absolute():
+        console.print(f"Its backups go to {settings.backup_to}. BACKUP_TO names another disk.", soft_wrap=True)
     if restore_sheet.PATH.exists() and not os.environ.get(systemd.NO_LINK):  # else `setup` says so
-        console.print(f"{restore_sheet.PATH} has the backup's secret key. Print it, then delete it.")
+        console.print(f"{restore_sheet.PATH} has a secret key. Print it, then run `store-manager backup-key`.")
     if link:
         qr_codes.show(settings, link)
     elif settings.store_address:

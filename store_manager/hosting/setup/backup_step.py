@@ -1,4 +1,4 @@
-"""The part of `store-manager setup` that chooses where backups go, tries that, and hands over the sheet."""
+"""The part of `store-manager setup` that chooses where backups go, and tries that."""
 
 from __future__ import annotations
 
@@ -13,13 +13,21 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.hosting.run import local_nodes, scheduled_backups
 from store_manager.hosting.setup import disk_step
-from store_manager.hosting.system import attached_disks, env_edits, restore_sheet
-from store_manager.maintenance.backups import dated_backups, disk_marker, files, generations, saving, storages
+from store_manager.hosting.system import attached_disks, env_edits, key_handover, restore_sheet
+from store_manager.maintenance.backups import (
+    dated_backups,
+    disk_marker,
+    encryption,
+    files,
+    generations,
+    saving,
+    storages,
+)
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.services.system import backup_records
 from store_manager.utils.progress import showing_rows
@@ -49,7 +57,7 @@ def choose(
 ) -> Choice | None:
     """Return a storage that has accepted a file, or None if the backups stay as they are. It saves no setting."""
     present = settings.backup_to
-    is_settled = given is None and present and settings.backup_public_keys and not needs_sheet
+    is_settled = given is None and present and not needs_sheet
     if is_settled:
         disk_step.look_after(questions, present)
     if is_settled and not questions.confirm(f"Backups go to {present}. Change that, or the sheet?", default=False):
@@ -58,9 +66,10 @@ def choose(
         address, disks = (given.strip(), []) if given else _ask_for_place(questions, present)
         if address.lower() in disk_step.NONE:
             if present:
-                click.echo(f"Backups still go to {present}. To end them, remove BACKUP_TO from .env.")
+                click.echo(f"Backups still go to {present}. BACKUP_TO in .env says so.")
             else:
-                click.echo("Without backups, a fire, a theft or a dead disk costs all products, sales and gift cards.")
+                click.echo(f"The backups stay on this machine's disk, in {machine_files.BACKUPS.path.absolute()}.")
+                click.echo("So a fire, a theft or a dead disk costs all products, sales and gift cards.")
             return None
         try:
             disk = None if given else disk_step.read_number(address, disks)
@@ -122,16 +131,15 @@ def _try_storage(before: Settings, values: dict[str, str]) -> Choice:
     storage.delete(probe)
     if isinstance(storage, storages.Folder):
         disk_marker.accept(storage, click.echo)
-    secret, public = restore_sheet.provide_key()
-    values["BACKUP_PUBLIC_KEYS"] = ",".join(dict.fromkeys([*before.backup_public_keys, public]))
+    secret, _ = restore_sheet.provide_key()
     is_due = dated_backups.is_due(present, keyspace, timedelta(hours=settings.backup_every_hours))
     if is_restored := bool(generations.find_unrecorded().id):  # its generation must be above those here, too
         generations.begin(keyspace, present)
     return Choice(values, secret, is_due or is_restored, clocks.now())
 
 
-def try_backup(settings: Settings, choice: Choice) -> bool:
-    """See that the running store has a backup with the new key, and tell whether it has."""
+def try_backup(settings: Settings, choice: Choice) -> None:
+    """See that the running store has a backup in the new place, or warn."""
 
     def is_made() -> bool:
         began_at = backup_records.find_time()
@@ -148,18 +156,16 @@ def try_backup(settings: Settings, choice: Choice) -> bool:
             address = backup_records.find_file_and_failure()[0]
     except StoreError as error:
         click.echo(f"Warning: the backup failed. {error.message}. Correct that, then run the setup again.", err=True)
-        return False
-    click.echo(f"A backup was made, encrypted and read back: {address}")
-    return True
-
-
-def hand_over_sheet(questions: Questions) -> None:
-    """Delete the sheet, if it is here and its owner has a copy."""
-    if not restore_sheet.PATH.exists():
         return
-    click.echo(f"Print or copy {restore_sheet.PATH.absolute()}, and keep it away from the shop. A restore needs it.")
-    if questions.confirm("Do you have your copy? The file is then deleted", default=False):
-        restore_sheet.PATH.unlink(missing_ok=True)
-        click.echo("The sheet is deleted. The backup's secret key is no longer on this machine.")
-    else:
-        click.echo("The sheet stays, with the backup's secret key. When you have a copy, run the setup again.")
+    steps = "made, encrypted" if address and address.endswith(encryption.SUFFIX) else "made without encryption,"
+    click.echo(f"A backup was {steps} and read back: {address}")
+
+
+def hand_over_sheet(questions: Questions, settings: Settings) -> dict[str, str]:
+    """Return the setting that encrypts backups for the sheet here, if its owner shows her copy of it."""
+    if not restore_sheet.PATH.exists():
+        return {}
+    public_key = key_handover.ask_for_sheet(settings, is_asking=questions.is_asking)
+    if public_key is None:
+        return {}
+    return {"BACKUP_PUBLIC_KEYS": ",".join(dict.fromkeys([*settings.backup_public_keys, public_key]))}

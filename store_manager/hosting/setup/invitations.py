@@ -56,8 +56,8 @@ def invite(replaced: int | None) -> None:
     click.echo("Show it to nobody else: it hands over the shop's keys and data.")
     if not settings.backup_to:
         click.echo(
-            "Warning: the shop has no backups, and a fire or a theft can take all its machines. To choose where "
-            "backups go, run `make setup` before the new machine joins. Then invite again.",
+            "Warning: the shop's backups stay on its machines, and a fire or a theft can take them all. To choose "
+            "where backups go, run `make setup` before the new machine joins. Then invite again.",
             err=True,
         )
 

@@ -66,6 +66,7 @@ def rescue(address: str) -> None:
             raise click.ClickException(_INCOMPLETE)
         keys = encryption.parse_public_keys([*settings.backup_public_keys, _provide_key(key_file)])
         target = backup_identity.attach(Target(storages.Folder(file.parent), file.name, keys), settings)
+        target = target.with_confirmed_key()
         with showing_rows() as report:
             saved = last_replica.save(database, target, report)
         advice = compare_with_backups(settings, saved.written_until, backup_records.find_time(), generations.read())

@@ -33,7 +33,7 @@ from store_manager.hosting.setup import (
     restore_step,
     restore_trial,
 )
-from store_manager.hosting.system import env_edits, restore_sheet, systemd
+from store_manager.hosting.system import env_edits, key_handover, restore_sheet, systemd
 from store_manager.settings import Settings, format_value, load, to_environment, trials
 from store_manager.settings.declarations import is_loopback
 from store_manager.settings.env_files import EnvFile
@@ -146,7 +146,9 @@ class _Wizard:
                     deployment, connected, found.backup, restore.confirm, restore.skip, keep_keys=restore.keep_keys
                 )
         has_backups = found.shop is not None and bool(settings.backup_to)
-        backups = self._choose_backups(settings, settings.store_address) if self.backup_to or not has_backups else None
+        backups = None
+        if self.backup_to or not has_backups:
+            backups = self._choose_backups(settings, settings.store_address, needs_sheet=found.shop is None)
         self._finish(settings, {}, backups, is_running=False)
 
     def set_up_shop(self, before: Settings, *, is_running: bool) -> None:
@@ -157,29 +159,31 @@ class _Wizard:
         shared_name = _keep_name(before, self.name, self.address)
         values |= shared_name or _choose_address(self.questions, before, values, self.name, self.address)
         values["PRINTERS"] = _ask_for_printers(self.questions, before)
-        self._finish(before, values, self._choose_backups(before, values["STORE_ADDRESS"]), is_running=is_running)
+        backups = self._choose_backups(before, values["STORE_ADDRESS"], needs_sheet=not before.store_address)
+        self._finish(before, values, backups, is_running=is_running)
 
-    def _choose_backups(self, before: Settings, address: str) -> backup_step.Choice | None:
-        return backup_step.choose(
-            self.questions, before, self.backup_to, shop_address=address, needs_sheet=not before.store_address
-        )
+    def _choose_backups(self, before: Settings, address: str, *, needs_sheet: bool) -> backup_step.Choice | None:
+        return backup_step.choose(self.questions, before, self.backup_to, shop_address=address, needs_sheet=needs_sheet)
 
     def _finish(
         self, before: Settings, values: dict[str, str], backups: backup_step.Choice | None, *, is_running: bool
     ) -> None:
         """Save the new settings and those of new backups. Then start the store, or say how to do that."""
         shortening = short_address.choose(env_edits.preview(before, values))
-        if backups:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
+        if backups:
             values = values | backups.values
             restore_sheet.write(env_edits.preview(before, values | shortening), backups.secret_key)
+        key_values = backup_step.hand_over_sheet(self.questions, env_edits.preview(before, values))
+        values = values | key_values
         settings = _save(before, values) if values else before
+        if key_values:  # only now, so that an interrupted setup leaves the sheet for the next one
+            key_handover.finish()
         if backups:
             disk_step.release_disks(self.questions, settings.backup_to)
         settings = _save_without_restart(settings, shortening)
         if self.autostart or launcher.Store(self.nodes).is_up_to_date():
             _start(self.questions, settings, self.nodes, backups, renews_unit=self.autostart)
             return
-        backup_step.hand_over_sheet(self.questions)
         advice = "Restart the store to use it" if is_running else f"{_name_run_commands(self.nodes)} starts the store"
         if backups and backups.is_due:
             advice += ", which then makes a backup"
@@ -203,8 +207,8 @@ def _start(
     questions: Questions, settings: Settings, nodes: int, choice: backup_step.Choice | None, *, renews_unit: bool
 ) -> None:
     with launcher.started(nodes, renews_unit=renews_unit) as store:
-        if choice is None or backup_step.try_backup(store.settings, choice):
-            backup_step.hand_over_sheet(questions)
+        if choice:
+            backup_step.try_backup(store.settings, choice)
         if presence.is_ready(settings):  # else this machine still waits for the shop's data
             _tell_short_address(settings)
             qr_codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
@@ -250,8 +254,6 @@ def _take_over(
         click.echo("This backup has no name or certificate. Tills bring their sales only to the address that they had.")
         values |= _choose_network(before, is_running=False)
         values |= _choose_address(questions, before, values, name, fixed)
-        if not before.backup_public_keys:  # the questions about backups follow the restore
-            values.pop("BACKUP_TO", None)
     restore_step.set_aside(nodes)
     return _save(load(), values)  # without the connection to the former nodes
 

@@ -35,7 +35,7 @@ class ShopCopy:
 
 def attach(target: Target, settings: Settings) -> Target:
     """Return a target whose encrypted backups carry the shop. A missing root stops no backup."""
-    if not (settings.store_address and target.recipients):
+    if not settings.store_address:
         return target
     try:
         root = shop_certificates.read_root(settings)

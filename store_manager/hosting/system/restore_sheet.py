@@ -71,11 +71,21 @@ def quote_arguments(*arguments: str) -> str:
 
 
 def provide_key() -> tuple[str, str]:
-    """Return a secret key and its public key. That of a sheet that is still here stays, because backups need it."""
+    """Return a secret key and its public key. That of a sheet that is still here stays, because it may be printed."""
+    return _find_key() or encryption.create_key()
+
+
+def find_public_key() -> str | None:
+    """Return the public key of the sheet, if one is here."""
+    key = _find_key()
+    return key[1] if key else None
+
+
+def _find_key() -> tuple[str, str] | None:
     with suppress(FileNotFoundError, BackupInvalid):
         identity = encryption.parse_secret_keys(machine_files.RESTORE_SHEET.read_bytes())[0]
         return str(identity), str(identity.to_public())
-    return encryption.create_key()
+    return None
 
 
 def write(settings: Settings, secret_key: str) -> None:

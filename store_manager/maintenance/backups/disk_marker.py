@@ -48,9 +48,14 @@ def is_bare(names: list[str]) -> bool:
     return MARK not in names and not dated_backups.list_keyspaces(names)
 
 
-def _mark(folder: storages.Folder) -> None:
+def put_mark(folder: storages.Folder) -> None:
+    """Give a folder the mark, unless it has it."""
     if MARK not in folder.list_names():
         folder.put(MARK, io.BytesIO(b"Store Manager backs up into this folder.\n"))
+
+
+def _mark(folder: storages.Folder) -> None:
+    put_mark(folder)
     machine_files.BACKUP_FOLDER.write_or_log(str(folder))
     machine_files.BACKUP_MOUNT_POINT.write_or_log(str(_find_mount_point(folder)))
 

@@ -30,7 +30,7 @@ from store_manager.maintenance.backups.targets import Target
 from store_manager.maintenance.node_files.file_checksums import Inventory
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
-from store_manager.services.system import alarms, backup_records, kept_backups
+from store_manager.services.system import alarms, backup_keys, backup_records, kept_backups
 from store_manager.services.till_records import seals
 
 if TYPE_CHECKING:
@@ -59,6 +59,7 @@ class Saved:
     unsaved: list[str]
     damage: str = ""
     """What is wrong with the backups before it. This one is then a full backup."""
+    is_encrypted: bool = False
 
 
 @dataclass(frozen=True)
@@ -94,6 +95,7 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
         target = Target(storages.Folder(target.parent), target.name)
     keyspace = database.session.keyspace
     _require_store(database)
+    target = target.with_confirmed_key()
     seals.read_key()  # it must be in the backup, to open the records that tills get later
     _require_disk(target)
     generation = generations.record(keyspace) if target.is_recorded else Generation()
@@ -108,11 +110,14 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
             saved = _save(database, target, generation, earlier, base, on_progress)
     if saved is None:
         saved = _save(database, target, generation, earlier, None, on_progress)
-    saved = replace(saved, damage=damage)
+    saved = replace(saved, damage=damage, is_encrypted=bool(target.recipients))
+    if target.is_recorded and not target.name:
+        backup_keys.record_form(has_left_machine=target.leaves_machine(), is_encrypted=saved.is_encrypted)
     if target.watcher:
         digest = target.storage.read_digest(Path(saved.address).name)
         machine_files.NEWEST_BACKUP_DIGEST.write_or_log(f"{saved.address}\n{digest}")
         _update_alarms(target.watcher, saved)
+        backup_keys.update_alarm(target.watcher)
     return saved
 
 

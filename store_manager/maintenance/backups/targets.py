@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager.errors import SettingError
+from store_manager import machine_files
 from store_manager.maintenance.backups import dated_backups, encryption, storages
 from store_manager.maintenance.backups.errors import BackupFailed
+from store_manager.services.system import backup_keys, disks
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -38,6 +39,18 @@ class Target:
     watcher: Settings | None = field(default=None, repr=False)
     """The settings of the managed installation whose BACKUP_TO this is. It has alarms about this storage."""
 
+    def with_confirmed_key(self) -> Target:
+        """Return a target that also encrypts for the key that the connected store has recorded, if there is one."""
+        key = backup_keys.find_confirmed()
+        if not key or key in map(str, self.recipients):
+            return self
+        return replace(self, recipients=[*self.recipients, *encryption.parse_public_keys([key])])
+
+    def leaves_machine(self) -> bool:
+        """Tell whether the storage is a bucket, or on another disk than the store. In a container, every volume is."""
+        own_folders = (Path.cwd(), machine_files.HOME.path)
+        return not any(disks.are_same(str(self.storage), str(folder)) for folder in own_folders)
+
     @classmethod
     def at(
         cls,
@@ -55,11 +68,6 @@ class Target:
         )
         if is_remote and name:
             raise BackupFailed(f"A backup in a storage gets a dated name. Name only its folder: {storage}")
-        if is_remote and not settings.backup_public_keys:
-            raise SettingError(
-                f"A backup in {storage} must be encrypted: run `store-manager backup-key`, and set BACKUP_PUBLIC_KEYS",
-                setting="BACKUP_PUBLIC_KEYS",
-            )
         recipients, days = encryption.parse_public_keys(settings.backup_public_keys), settings.backup_full_every_days
         is_own = not name and str(storage) in (
             settings.backup_to.rstrip("/"),

@@ -110,12 +110,11 @@ def test_an_owner_gets_in_by_the_two_codes_and_stays_in_while_the_certificate_is
             served = ssl.get_server_certificate(("127.0.0.1", shop.http_port))
             assert served in shop_certificates.server_file_of(shop).read_text()
 
-            began_at = clocks.system_time().replace(tzinfo=None) - timedelta(hours=3, minutes=5)
-            backup_records.record_backup(began_at, "/mnt/clé/shop.backup")
+            until(backup_records.find_time)
             said = subprocess.run([*program, "restart"], capture_output=True, text=True, check=True, **options).stdout
             until(lambda: log.read_text().count("The store is ready") == 2)
             assert "\nThe shop sells.\n" in said
-            assert re.search(r"Last backup +3 hours ago .*, in /mnt/clé\n", said)
+            assert re.search(rf"Last backup .*, in {tmp_path}/backups/{settings.cassandra_keyspace}\n", said)
             assert tablet.get(f"{shop.store_url}/products").status_code == 200
         finally:
             store.terminate()

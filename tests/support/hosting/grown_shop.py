@@ -22,6 +22,7 @@ from benchmarks.histories.histories import Journal, Outcome, read_history
 from benchmarks.histories.shoppers import create_shop
 from tests.support.hosting.cluster_commands import ROOT, SCRIPT
 from tests.support.hosting.locked_jars import fetch_jars_of
+from tests.support.hosting.sheets import encrypt_for_sheet
 from tests.support.waiting import eventually
 
 NAME, PORT = f"shop-{os.getpid()}.local", 5400 + 2 * (os.getpid() % 100)
@@ -139,6 +140,7 @@ class Shop:
     def set_up(self, *arguments):
         first = self.computers[0]
         first.type("setup", "--yes", "--no-autostart", "--name", NAME, *arguments, HTTP_PORT=str(PORT))
+        encrypt_for_sheet(first.folder)
         self.trust(first)
         first.start()
         self.await_store(first)

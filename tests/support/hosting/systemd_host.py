@@ -21,6 +21,7 @@ from pathlib import Path
 import click
 import psutil
 
+from store_manager.maintenance.backups import encryption
 from tests.support.hosting import debian_images
 from tests.support.hosting.debian_images import CACHE, DOWNLOADS, ORIGIN
 from tests.support.waiting import eventually, until
@@ -231,8 +232,11 @@ def curl(*arguments):
 def set_up_shop():
     """Answer the setup of a new shop, with its backups on the USB disk, and return what it prints."""
     plug_disk()
-    printers, disk, mount_it, delete_sheet = "none", "1", "y", "y"
-    return as_owner("make setup", answers=[SHOP_NAME, printers, disk, mount_it, delete_sheet])
+    # The setup keeps the key of a sheet that it finds. An older one refuses that key as an answer, and takes the "y".
+    secret_key, _ = encryption.create_key()
+    as_owner(f"echo {secret_key} > restore-sheet.txt")
+    printers, disk, mount_it = "none", "1", "y"
+    return as_owner("make setup", answers=[SHOP_NAME, printers, disk, mount_it, secret_key, "y"])
 
 
 def trust_shop():

@@ -33,6 +33,7 @@ from store_manager.hosting.network import (
 from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import (
     clock_guard,
+    default_backups,
     deployments,
     local_nodes,
     scheduled_audits,
@@ -54,7 +55,7 @@ from store_manager.hosting.system import background_tasks, backup_identity, cloc
 from store_manager.maintenance.backups import disk_marker, generations, last_replica, saving, storages
 from store_manager.maintenance.node_files import commit_logs
 from store_manager.schema import comparisons, own_tables, replications, table_options, unlisted_models, user_types
-from store_manager.services.system import backup_records
+from store_manager.services.system import backup_keys, backup_records
 from store_manager.services.system.machine_states import GrowthStep
 from store_manager.settings import Settings, load, trials
 from store_manager.utils import journald
@@ -168,7 +169,7 @@ def replicas_that_are_missing_or_elsewhere():
 @produces("Warning: shop.backup is damaged. So this backup is a full one. Check the disk.")
 def a_backup_after_a_damaged_one():
     saved = Mock(manifest=Mock(rows=1), size_bytes=1, damage="shop.backup is damaged", unsaved=[])
-    backup_command._describe(saved, Mock())
+    backup_command._describe(saved)
 
 
 @produces("Warning: DIR is on the store's own disk, so its backups would be lost with it.")
@@ -352,12 +353,23 @@ def a_damaged_commit_log(monkeypatch):
         pass
 
 
+@produces(
+    "The backups' folder DIR/.lab/backups/store-1 can't be prepared: [Errno 20] Not a directory: "
+    "'DIR/.lab/backups/store-1'"
+)
+def a_file_in_the_place_of_the_default_backups(monkeypatch):
+    stub(monkeypatch, local_nodes, are_used=True)
+    machine_files.HOME.path.mkdir()
+    machine_files.BACKUPS.path.touch()
+    default_backups.prepare(default_backups.with_default(Settings(), 1), 1)
+
+
 @produces("The store is still starting. http://127.0.0.1:5000/readyz says what it waits for.")
 def a_slow_start(monkeypatch):
     monkeypatch.setattr(readiness, "is_ready", Mock(side_effect=[False, True]))
     monkeypatch.setattr(startup, "SLOW_START_S", 0)
     monkeypatch.setattr(startup, "SLOW_POLL_S", 0)
-    startup._announce(Mock(), Settings(), None)
+    startup._announce(Settings(), None)
 
 
 @produces("The clock went back, so the store rewrites its data. The tills sell offline.")
@@ -390,8 +402,8 @@ def a_database_that_stays_silent(monkeypatch):
 
 
 @produces(
-    "Warning: the shop has no backups, and a fire or a theft can take all its machines. To choose where backups go,"
-    " run `make setup` before the new machine joins. Then invite again."
+    "Warning: the shop's backups stay on its machines, and a fire or a theft can take them all. To choose where "
+    "backups go, run `make setup` before the new machine joins. Then invite again."
 )
 def an_invitation_to_a_shop_without_backups(monkeypatch):
     stub(monkeypatch, invitations, _require_shop_that_grows=None)
@@ -432,6 +444,7 @@ def a_rescue_from_a_machine_that_has_missed_writes(monkeypatch):
     stub(monkeypatch, rescue, _paused=nullcontext(), _running_copy=nullcontext(), has_rows_from_before_growth=True)
     stub(monkeypatch, connections, connect=Mock())
     stub(monkeypatch, last_replica, save=Mock(rows=9, written_until=clocks.now(), fragments={"orders": 2}))
+    stub(monkeypatch, backup_keys, find_confirmed=None)
     stub(monkeypatch, backup_records, find_time=None)
     stub(monkeypatch, generations, read=None)
     stub(monkeypatch, saving, list_unsaved=[])

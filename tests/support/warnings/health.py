@@ -23,7 +23,7 @@ from store_manager.maintenance.backups.errors import BackupDiskMissing
 from store_manager.maintenance.cluster import replication, statuses
 from store_manager.maintenance.node_files.errors import DataDamaged
 from store_manager.services.events import watermark
-from store_manager.services.system import alarms, backup_records, disks, kept_backups, repair_alarms
+from store_manager.services.system import alarms, backup_keys, backup_records, disks, kept_backups, repair_alarms
 from store_manager.services.upkeep import alarm_mails, jobs
 from store_manager.settings import Settings
 from store_manager.settings.replication import replication_warnings
@@ -190,6 +190,17 @@ def a_backup_after_a_damaged_one(monkeypatch):
 
 
 @produces(
+    "alarm BACKUP_KEY_UNCONFIRMED: Nobody has confirmed a copy of the backups’ secret key. Until then, your backups "
+    "may be open to a thief, or useless after a fire. Have “store-manager backup-key” run on the server. The backups "
+    "are not encrypted."
+)
+def unencrypted_backups_that_leave_the_machine(monkeypatch):
+    monkeypatch.setattr(backup_keys.metadata_rows, "find", {backup_keys.OFF_MACHINE: backup_keys.UNENCRYPTED}.get)
+    backup_keys.update_alarm(MANAGED)
+    return list_alarms()
+
+
+@produces(
     "alarm RESTORED_ELSEWHERE: The shop was restored on another computer. This server may have outdated data, and "
     "what you enter here does not reach the other one. Ask your technician today which of the two must go on. "
     "/mnt/backups has the newer generation G2. If this machine has the real shop, run `store-manager machines "
@@ -287,6 +298,7 @@ def a_failed_backup_and_then_a_silent_database(monkeypatch, client, store_app):
     database.health.return_value = Health((node("10.0.0.1", 0.0, "a"),))
     monkeypatch.setattr(type(context.connector), "require", lambda _: database)
     monkeypatch.setattr(repair_alarms, "find_overdue", Mock(side_effect=[[], DatabaseUnavailable("Planted.")]))
+    monkeypatch.setattr(backup_keys, "find_alarm", lambda _: None)
     monkeypatch.setattr(backup_records, "find_age_s", lambda: 0)
     monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, "Planted."))
     monkeypatch.setattr(backup_records, "find_download_time", lambda: None)

@@ -62,7 +62,7 @@ LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
 FILE_NAME = re.compile(r"[\w./-]*[\w-]\.(?:py|md|cfg|toml|yml|yaml|lock|sample)|(?!\d+/)[\w.-]+(?:/[\w.-]+)+/?")
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
-LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env", ".lab/jars", ".lab/before-upgrade"}
+LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env", ".lab/jars", ".lab/before-upgrade", ".lab/backups"}
 """Files that are named, and that a fresh checkout does not have."""
 
 

@@ -357,9 +357,7 @@ def test_what_would_harm_only_later_needs_attention(shop):
     shop.write_env(BACKUP_TO="")
     os.utime(machine_files.CLOCK_LOCK.path, (1, 1))
     shop.set_unit("active", "disabled")
-    assert_says(
-        "status", 1, "The shop sells.", "no automatic backups", ".env has changed", "not start with the machine"
-    )
+    assert_says("status", 1, "The shop sells.", "shop's own disk", ".env has changed", "not start with the machine")
 
 
 def test_the_unit_of_an_older_version_needs_the_setup(shop):

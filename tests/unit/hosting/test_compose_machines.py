@@ -209,6 +209,6 @@ def test_an_invitation_names_the_machine_that_goes(monkeypatch, option, replaced
     monkeypatch.setattr(peer_api, "call", call := Mock(return_value={"code": "K7QM"}))
     assert "--join K7QM" in run(f"invite {option}")
     assert call.call_args.args[2] == {"call": "invite", "replace": replaced}
-    assert "has no backups" in run(f"invite {option}")
+    assert "backups stay on its machines" in run(f"invite {option}")
     monkeypatch.setenv("BACKUP_TO", "/mnt/backups")
-    assert "has no backups" not in run(f"invite {option}")
+    assert "backups stay on its machines" not in run(f"invite {option}")

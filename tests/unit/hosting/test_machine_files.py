@@ -47,6 +47,8 @@ RELEASED_PATHS = {
     "RESTORE_TRIAL": ".lab/restore-trial",
     "RESCUE_KEY": ".lab/rescue.key",
     "BACKUPS_BEFORE_UPGRADE": ".lab/before-upgrade",
+    "BACKUPS": ".lab/backups",
+    "DEFAULT_BACKUPS": ".lab/backups/{}",
     "DATED_COPY": ".lab/copy-{}",
     "SET_ASIDE_SHOP": ".lab/store-{}.until-{}",
     "TRIAL_HOME": ".lab/upgrade-trial",

@@ -84,8 +84,25 @@ def steps(home, monkeypatch):
     monkeypatch.setattr(clock_guard, "reset_after_rollback", lambda *_: None)
     monkeypatch.setattr(startup, "sync_schema", steps.sync_schema)
     monkeypatch.setattr(scheduled_backups, "save_before_upgrade", steps.save_before_upgrade)
+    monkeypatch.setattr(scheduled_backups, "scheduled", lambda *_: nullcontext())
     monkeypatch.setattr(parent_watch, "die_with_parent", steps.die_with_parent)
     return steps
+
+
+@pytest.mark.parametrize(("place", "is_trial"), [("", False), ("/mnt/disk", False), ("", True)])
+@pytest.mark.usefixtures("steps")
+def test_run_backs_up_into_its_home_unless_it_has_a_place_or_is_a_trial(home, monkeypatch, place, is_trial):
+    monkeypatch.setenv("BACKUP_TO", place)
+    monkeypatch.setattr(scheduled_backups, "scheduled", scheduled := Mock(return_value=nullcontext()))
+    if is_trial:
+        (home / "restore-trial").touch()
+
+    assert CliRunner().invoke(main, ["run", "--nodes", "2"]).exit_code == 0
+
+    _, settings, target = scheduled.call_args.args
+    expected = "" if is_trial else place or str(home / "backups/store-2")
+    assert (settings.backup_to, str(target.storage) if target else "") == (expected, expected)
+    assert (home / "backups/store-2").is_dir() == (not place and not is_trial)
 
 
 def test_settings_of_another_cassandra_do_not_apply_to_the_store_s_own(home, steps):

@@ -4,6 +4,8 @@ import gzip
 import re
 from contextlib import nullcontext
 from dataclasses import replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from unittest.mock import Mock
 
 import pytest
@@ -13,7 +15,9 @@ from store_manager.hosting.network import shop_certificates
 from store_manager.hosting.run import local_nodes, scheduled_backups, startup
 from store_manager.hosting.system import backup_identity, restore_sheet
 from store_manager.maintenance.backups import dated_backups, encryption, files, saving
+from store_manager.maintenance.backups.targets import Target
 from store_manager.settings import load
+from tests.support.hosting.sheets import encrypt_for_sheet
 from tests.unit.hosting.test_setup import QUIET, folder, read_files, set_up  # noqa: F401 - the fixture
 
 
@@ -34,6 +38,7 @@ def lost(disk, tmp_path, monkeypatch):
     """Lose a shop, and go to an empty folder. Give its settings, its root and its sheet."""
     restore_sheet.PATH.with_name(".env").write_text("HTTP_PORT=7443\nPRINTERS=front=192.168.1.30\n")
     set_up("--name", "Léa", "--backup-to", disk, *QUIET)
+    encrypt_for_sheet(Path.cwd())
     settings = load()
     write_backup(scheduled_backups.find_target(settings))
     kept = settings, shop_certificates.read_root(settings), restore_sheet.PATH.absolute()
@@ -59,16 +64,45 @@ def test_the_secret_key_is_only_on_the_sheet_and_leaves_with_it(disk, tmp_path):
     )
     set_up("--backup-to", disk, *QUIET)
     assert read_key(restore_sheet.PATH) == key
-    assert "is deleted" in set_up("--no-autostart", typed="\n\ny\n").output
+    assert load().backup_public_keys == (), "a key that may die with the disk encrypts nothing"
+    assert "is deleted" in set_up("--no-autostart", typed=f"\n\n{key}\n").output
+    assert load().backup_public_keys == (str(encryption.parse_secret_keys(key.encode())[0].to_public()),)
     assert not [path for path, content in read_files(tmp_path).items() if key.encode() in content]
 
 
 def test_a_new_sheet_leaves_the_former_one_valid(disk):
     set_up("--name", "Léa", "--backup-to", disk, *QUIET)
-    former = load().backup_public_keys
-    restore_sheet.PATH.unlink()
+    set_up("--no-autostart", typed=f"\n\n{read_key(restore_sheet.PATH)}\n")
+    [former] = load().backup_public_keys
     set_up("--backup-to", disk, *QUIET)
-    assert load().backup_public_keys == (*former, restore_sheet.provide_key()[1])
+    new = restore_sheet.find_public_key()
+    set_up("--no-autostart", typed=f"\n\n{read_key(restore_sheet.PATH)}\n")
+    assert load().backup_public_keys == (former, new)
+
+
+@pytest.mark.parametrize(
+    ("answer", "refusal"),
+    [
+        ("y", "not a secret key"),
+        (encryption.create_key()[0], "another key"),
+        ("./restore-sheet.txt", "on the store's own disk"),
+        ("/media/none/sheet.txt", "can't be read"),
+    ],
+    ids=["yes", "another key", "the sheet itself", "no file"],
+)
+def test_only_a_real_copy_confirms_the_key(disk, answer, refusal):
+    set_up("--name", "Léa", "--backup-to", disk, *QUIET)
+    assert refusal in set_up("--no-autostart", typed=f"\n\n{answer}\n\n").output
+    assert (load().backup_public_keys, restore_sheet.PATH.exists()) == ((), True)
+
+
+@pytest.mark.parametrize("has_backups", [False, True])
+def test_a_copy_on_a_stick_confirms_the_key_unless_the_backups_are_there_too(disk, has_backups):
+    with TemporaryDirectory(dir="/dev/shm") as stick:
+        set_up("--name", "Léa", "--backup-to", stick if has_backups else disk, *QUIET)
+        copy = restore_sheet.PATH.copy_into(Path(stick))
+        set_up("--no-autostart", typed=f"\n\n{copy}\n\n")
+    assert bool(load().backup_public_keys) is not has_backups
 
 
 def test_the_sheet_names_the_repository_without_its_password(disk, tmp_path, monkeypatch):
@@ -80,7 +114,7 @@ def test_the_sheet_names_the_repository_without_its_password(disk, tmp_path, mon
 
 
 def test_an_owner_who_declines_is_told_the_risk():
-    assert set_up("--name", "Léa", *QUIET).output.count("Without backups") == 1
+    assert set_up("--name", "Léa", *QUIET).output.count("a dead disk costs") == 1
     assert not restore_sheet.PATH.exists()
 
 
@@ -98,6 +132,15 @@ def test_the_sheet_brings_back_the_name_the_port_and_the_root(lost, disk):
     assert ("mistyped" in done.output, done.exit_code) == (True, 0), done.output
     assert (load(), shop_certificates.read_root(load()).fingerprint) == (settings, root.fingerprint)
     assert not restore_sheet.PATH.exists()
+
+
+def test_a_shop_that_comes_back_from_an_unencrypted_backup_keeps_the_place_and_gets_a_sheet(lost, disk, monkeypatch):
+    [encrypted] = disk.glob("*.age")
+    encrypted.unlink()
+    write_backup(Target.at(str(disk), replace(lost[0], backup_public_keys=())))
+    monkeypatch.setattr(startup, "restore_shop", lambda *_, **__: Path(".lab/store-1").mkdir())
+    done = set_up("--restore", disk, "--name", "Léa", *QUIET)
+    assert (done.exit_code, load().backup_to, restore_sheet.PATH.exists()) == (0, str(disk), True), done.output
 
 
 def test_a_new_shop_does_not_take_the_folder_of_the_lost_one(lost, disk, tmp_path):  # noqa: ARG001

@@ -165,7 +165,7 @@ def test_a_disk_of_fstab_stays_where_it_is(machine, systemd):
 def test_the_unit_goes_when_the_backups_go_elsewhere(machine, folder, disk):
     machine.plug("Monday")
     answer("1", "y")
-    answer("y", str(disk), "y")
+    answer("y", str(disk), "", "y")
     assert (load().backup_to, units.list_units(folder)) == (str(disk), [])
 
 

@@ -100,14 +100,14 @@ def test_a_secret_key_in_the_place_of_the_public_one_is_refused_and_not_shown(tm
     assert SECRET not in refused.value.message
 
 
-@pytest.mark.parametrize("missing", [*LOGIN, "backup_public_keys"])
+@pytest.mark.parametrize("missing", LOGIN)
 def test_a_missing_setting_of_a_storage_is_named(monkeypatch, missing):
     built = []
     monkeypatch.setattr("obstore.store.S3Store", lambda *_, **options: built.append(options))
-    given = {name: value for name, value in {**LOGIN, "backup_public_keys": (PUBLIC,)}.items() if name != missing}
+    given = {name: value for name, value in LOGIN.items() if name != missing}
     with pytest.raises(SettingError, match=missing.upper()):
         Target.at("s3://backups/shop", Settings(**given))
-    assert bool(built) == (missing not in LOGIN)  # a client without a login would look for one in a cloud
+    assert not built  # a client without a login would look for one in a cloud
 
 
 def test_a_new_key_is_private_fits_its_public_key_and_replaces_no_other(tmp_path):
