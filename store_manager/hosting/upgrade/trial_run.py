@@ -27,7 +27,7 @@ from store_manager.errors import StoreError
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import discovery, member_state  # noqa: F401 - a start imports it late
 from store_manager.hosting.network import first_page_server, mdns, shop_certificates  # noqa: F401 - a start imports them late
-from store_manager.hosting.node import jars, parent_watch
+from store_manager.hosting.node import downloads, parent_watch
 from store_manager.hosting.run import local_nodes, member_node, scheduled_backups, startup  # noqa: F401 - a start imports it late
 from store_manager.hosting.run.deployments import LocalNodes
 from store_manager.hosting.server import main as server
@@ -64,10 +64,10 @@ See docs/how-to/upgrade-an-older-version.md."""
 
 
 def download() -> None:
-    """Fetch the jars of this version. Those of the present version stay. Raises StoreError, which ends the upgrade."""
+    """Fetch the jars and the Java of this version. The present ones stay. Raises StoreError, which ends the upgrade."""
     _refuse_older_shared_data()
-    for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
-        jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release))
+    for nodes in local_nodes.list_shops() or [1]:  # a machine that has joined may still wait for its node
+        downloads.fetch(machine_files.JARS.path, local_nodes.find_cluster(nodes).release)
     if member_state.exists():  # one of several machines gets no check
         _mention_outdated_unit()
 

@@ -13,7 +13,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.hosting.high_availability.member_state import Membership
 from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import presence
-from store_manager.hosting.node import jars, parent_watch
+from store_manager.hosting.node import downloads, parent_watch
 from store_manager.hosting.system import version_switch
 from store_manager.hosting.upgrade import self_upgrade, trial_run
 from store_manager.schema import conversion
@@ -25,14 +25,14 @@ NO_RESPONSE = DatabaseUnavailable("No Cassandra node responds")
 
 @pytest.fixture
 def download(tmp_path, monkeypatch):
-    """Give a function that runs the step `download` on the first machine, and returns whether it has fetched jars."""
+    """Give a function that runs the step `download` on the first machine, and returns whether it has downloaded."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("LAB_HOME", str(tmp_path))
     monkeypatch.setattr(sys, "argv", ["upgrade_checks", "download"])
     monkeypatch.setattr(parent_watch, "die_with_parent", Mock())
     monkeypatch.setattr(logs, "configure", Mock())
     monkeypatch.setattr(connections, "connect", Mock())
-    monkeypatch.setattr(jars, "fetch", fetch := Mock())
+    monkeypatch.setattr(downloads, "fetch", fetch := Mock())
     machine_files.SHOP.named(1).path.mkdir()
 
     def run(step=GrowthStep.READY, node_serial=0):
@@ -54,6 +54,11 @@ def test_shared_data_of_an_older_format_end_the_download_with_the_two_ways(downl
 def test_shared_data_of_the_present_format_pass_the_download(download, monkeypatch):
     monkeypatch.setattr(conversion, "is_needed", lambda _: False)
     assert download()
+
+
+def test_a_machine_that_waits_for_its_node_gets_its_java_with_the_upgrade(download):
+    machine_files.SHOP.named(1).path.rmdir()
+    assert download(GrowthStep.WAITING, node_serial=None)
 
 
 def test_a_machine_that_has_only_invited_others_may_have_data_of_an_older_format(download, monkeypatch):
