@@ -127,7 +127,7 @@ def test_a_return_after_a_void_shows_and_prints_the_code_of_a_new_card(page, sit
     page.check("till-new-card")
     code = page.text().partition("New gift card: ")[2].split()[0]
     assert site.post("/gift-cards/lookup", {"code": code})["balance"] == sale["total"]
-    page.click("Print the receipt")
+    page.click("Print the receipt with the code")
     page.wait(lambda: f"New gift card: {code}" in printed(page), "the code on the receipt")
 
 

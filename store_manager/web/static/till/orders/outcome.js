@@ -98,7 +98,11 @@ export const drawOutcome = ({ kind, sentences: [first, ...others], receipts = []
         "div",
         { class: "next-steps" },
         receipts.map(({ label, orderId, entry, notes }) => [
-          h(Action, { class: "quiet", run: () => printReceipt(orderId, entry, {}, notes) }, label),
+          h(
+            Action,
+            { class: notes?.length ? "" : "quiet", run: () => printReceipt(orderId, entry, {}, notes) },
+            notes?.length ? t("print_with_code") : label,
+          ),
           entry && h(CreditNoteButton, { key: `${orderId} ${entry}`, orderId, entry }),
         ]),
       ),
