@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 import click
 
 from store_manager import machine_files
-from store_manager.hosting.care import installations, phases, turns
+from store_manager.hosting.care import installations, phases, upgrade_guard
+from store_manager.hosting.run import turns
 from store_manager.hosting.system import systemd, version_switch
 
 if TYPE_CHECKING:
@@ -25,7 +26,7 @@ def uninstall(installation: Installation, *, yes: bool) -> None:
             raise click.ClickException(f"No unit was written for this folder, so nothing was removed. {other}")
         click.echo("No unit was written for this folder, so there is nothing to remove.")
         return
-    turns.require_no_upgrade()
+    upgrade_guard.require_no_upgrade()
     for warning in _list_consequences(installation):
         click.echo(warning)
     if systemd.DISK in names:
@@ -53,7 +54,7 @@ def remove_orphans(*, yes: bool) -> None:
 def _list_consequences(installation: Installation) -> Iterator[str]:
     yield f"This stops the store of {Path.cwd()}, and it no longer starts with this machine. No data are deleted."
     membership = phases.find_membership()
-    if installation.settings and (need := turns.describe_need(installation.settings)):
+    if installation.settings and (need := turns.describe_need(membership, installation.settings)):
         yield f"Warning: {need}"
     elif membership and membership.roster.is_shared:
         yield "The shop goes on only while both of its other machines work."
@@ -64,7 +65,7 @@ def _list_consequences(installation: Installation) -> Iterator[str]:
 def _remove(names: list[str], *, yes: bool) -> None:
     if not yes:
         click.confirm(f"Remove {', '.join(names)}?", abort=True)
-        turns.require_no_upgrade()  # the question may have stood for long
+        upgrade_guard.require_no_upgrade()  # the question may have stood for long
     systemd.remove(names)
     click.echo(f"Removed {', '.join(names)}.")
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import time
+from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
 import click
 
-from store_manager.hosting.care import faults, installations, phases, turns
+from store_manager.hosting.care import faults, installations, phases, upgrade_guard
 from store_manager.hosting.care.phases import Phase
 from store_manager.hosting.high_availability import member_state
+from store_manager.hosting.run import turns
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import systemd, version_switch
 from store_manager.services.system import alarms
@@ -31,8 +33,8 @@ def restart(installation: Installation, *, force: bool) -> bool:
     uses_unit = installation.has_unit and (systemd.read_state().activity == "active" or not is_running)
     if not (uses_unit or is_running):
         raise click.ClickException("The store is stopped, and has no systemd unit. Start it with `make run`.")
-    with turns.taking_turn(settings):
-        need = turns.describe_need(settings)
+    with turns.taking_turn(settings) if is_running else nullcontext(turns.Turn()) as turn:
+        need = turn.need
         if need and not force:
             raise click.ClickException(
                 f"{need} Restart this machine when `make status` says that any one may fail. If it can't wait, run "
@@ -52,7 +54,7 @@ def restart(installation: Installation, *, force: bool) -> bool:
 def _require_restartable(installation: Installation) -> Settings:
     if not installation.exists:
         raise click.ClickException(installations.describe_absence())
-    turns.require_no_upgrade()
+    upgrade_guard.require_no_upgrade()
     start_faults = faults.list_start_faults(installation)
     if start_faults or installation.settings is None:
         raise click.ClickException(" ".join(["Nothing was changed, because the store would not start.", *start_faults]))

@@ -16,7 +16,7 @@ from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import presence
 from store_manager.hosting.node import downloads
-from store_manager.hosting.run import local_nodes
+from store_manager.hosting.run import local_nodes, turns
 from store_manager.hosting.system import systemd, version_switch
 from store_manager.settings import load, trials
 from store_manager.utils.progress import console, showing_steps
@@ -73,6 +73,10 @@ class Store:
             return
         if self.is_running() and not systemd.is_active_for(Path.cwd()):
             raise click.ClickException("The settings are saved. Stop the running store, then run the setup again.")
+        with stopping_in_turn("The settings are saved."):
+            self._start_anew()
+
+    def _start_anew(self) -> None:
         try:
             self._start_unit()
         except DeploymentInvalid as error:
@@ -143,6 +147,20 @@ class Store:
             with suppress(KeyboardInterrupt):
                 self._child.terminate()
                 self._child.wait()
+
+
+@contextmanager
+def stopping_in_turn(outcome: str) -> Iterator[None]:
+    """Let the block stop the store, if that runs. Raises ClickException with the `outcome` if the shop needs it."""
+    if not version_switch.is_store_running():
+        yield
+        return
+    with turns.taking_turn(load()) as turn:
+        if turn.need:
+            raise click.ClickException(
+                f"{outcome} {turn.need} Run the setup again when `make status` says that any machine may fail."
+            )
+        yield
 
 
 def _start_at_boot() -> None:

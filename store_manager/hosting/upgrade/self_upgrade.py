@@ -13,23 +13,20 @@ import shutil
 import socket
 import subprocess
 import sys
-from contextlib import ExitStack, closing, contextmanager, nullcontext
+from contextlib import ExitStack, contextmanager, nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
 from store_manager import logs, machine_files, readiness
-from store_manager.database import connections
-from store_manager.errors import DatabaseUnavailable
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network import presence
-from store_manager.hosting.run import data_copies, local_nodes
+from store_manager.hosting.run import data_copies, local_nodes, turns
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import version_switch
 from store_manager.hosting.system.version_switch import NEXT, NEXT_COMMIT, PAUSE, UNFINISHED, UPGRADING, VENV
-from store_manager.services.system import leases, machine_states
-from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
+from store_manager.services.system.machine_states import GrowthStep
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
@@ -126,21 +123,13 @@ def _upgrade_one_of_several(commit: str) -> None:
 def _taking_turn(settings: Settings) -> Iterator[None]:
     """Keep the other machines from upgrading. Raises ClickException unless the shop can do without this one."""
     logs.configure("CRITICAL", "console")
-    refusal = click.ClickException(
-        "The two other machines must sell while this one is upgraded. Start or replace them."
-    )
-    try:
-        database = connections.connect(settings)
-    except DatabaseUnavailable as error:
-        raise refusal from error
-    with closing(database), leases.hold(machine_states.TURN_LEASE) as is_mine:
-        if not is_mine:
-            raise click.ClickException("Another machine of the shop is being upgraded or restarted. Wait for it.")
-        if not has_running_node():
-            if sum(one.schema_version is not None for one in database.health().nodes) < FULL_COUNT - 1:
-                raise refusal
-        elif not ((state := machine_states.find(settings)) and state.may_fail):
-            raise click.ClickException(f"{state.describe() if state else ''} Upgrade when one machine may fail.")
+    with turns.taking_turn(settings) as turn:
+        if not turn.has_quorum:  # the new version could not be tried
+            raise click.ClickException(
+                "The two other machines must sell while this one is upgraded. Start or replace them."
+            )
+        if turn.need:
+            raise click.ClickException(f"{turn.need} Upgrade when one machine may fail.")
         yield
 
 
@@ -223,7 +212,7 @@ def unpack() -> None:
 
 
 def install() -> None:
-    """Download the packages and the jars of the version in `NEXT`. Raises ClickException."""
+    """Download the packages, the jars and the Java of the version in `NEXT`. Raises ClickException."""
     python = os.environ.get("PYTHON") or vars(sys)["_base_executable"]
     for command in (["make", "--silent", "-C", str(NEXT), "install", f"PYTHON={python}"], _step_of(NEXT, "download")):
         if subprocess.call(command, close_fds=False):  # noqa: S603

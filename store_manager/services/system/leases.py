@@ -27,13 +27,31 @@ _ANYBODY = UUID(int=1)
 @contextmanager
 def hold(name: str) -> Iterator[bool]:
     """Yield whether this process should do a piece of work. If so, it has the lease until the block ends."""
-    holder, has_ended = uuid4(), threading.Event()
+    holder = uuid4()
     if not _acquire(name, holder):
         yield False
         return
+    with _keeping(name, holder):
+        yield True
+
+
+@contextmanager
+def hold_alone(name: str) -> Iterator[bool]:
+    """Yield whether this process has the lease until the block ends. Like `claim`, it needs the database."""
+    holder = uuid4()
+    if not lease_rows.acquire(name, holder, TERM_S):
+        yield False
+        return
+    with _keeping(name, holder):
+        yield True
+
+
+@contextmanager
+def _keeping(name: str, holder: UUID) -> Iterator[None]:
+    has_ended = threading.Event()
     threading.Thread(target=_keep, args=(name, holder, has_ended), name="lease", daemon=True).start()
     try:
-        yield True
+        yield
     finally:
         has_ended.set()
         with suppress(DatabaseUnavailable, OutcomeUnknown):  # then it expires

@@ -1,6 +1,9 @@
 """Leases on the real database: one process does a piece of work, and none waits for a lease that it can't ask for."""
 
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, suppress
 from datetime import timedelta
+from threading import Barrier
 from unittest.mock import Mock
 from uuid import uuid4
 
@@ -68,3 +71,19 @@ def test_the_journal_is_summed_by_the_next_process_if_its_holder_is_gone(monkeyp
     assert not total.called
     sums.catch_up()
     assert total.called
+
+
+def test_of_two_machines_that_ask_at_once_only_one_holds_a_lease_alone():
+    name, both = uuid4().hex, Barrier(2)
+
+    def ask(_machine):
+        with ExitStack() as stack:
+            both.wait()
+            is_mine = False
+            with suppress(DatabaseUnavailable, OutcomeUnknown):
+                is_mine = stack.enter_context(leases.hold_alone(name))
+            both.wait()
+            return is_mine
+
+    with ThreadPoolExecutor(2) as pool:
+        assert sum(pool.map(ask, range(2))) == 1

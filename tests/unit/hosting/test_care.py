@@ -22,12 +22,12 @@ from click.testing import CliRunner
 from store_manager import clocks, logs, machine_files
 from store_manager.cli import main
 from store_manager.errors import StoreError
-from store_manager.hosting.care import phases, restarts, turns
+from store_manager.hosting.care import phases, restarts
 from store_manager.hosting.high_availability.member_state import Membership
 from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import interfaces, port_holders, ports, shop_certificates
 from store_manager.hosting.node import parent_watch
-from store_manager.hosting.run import busy_ports, deployments, startup
+from store_manager.hosting.run import busy_ports, deployments, startup, turns
 from store_manager.hosting.server import main as server
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import systemd, version_switch
@@ -468,8 +468,11 @@ def test_a_paused_store_is_not_called_stopped():
 def turn(monkeypatch):
     """The lease of the shop's machines, without a database."""
     lease = SimpleNamespace(is_free=True)
-    monkeypatch.setattr(turns.connections, "connect", lambda _: SimpleNamespace(close=lambda: None))
-    monkeypatch.setattr(turns.leases, "hold", lambda _: nullcontext(lease.is_free))
+    health = SimpleNamespace(nodes=3 * [SimpleNamespace(schema_version="a")])
+    database = SimpleNamespace(close=lambda: None, health=lambda: health)
+    monkeypatch.setattr(turns.connections, "connect", lambda _: database)
+    monkeypatch.setattr(turns.leases, "hold_alone", lambda _: nullcontext(lease.is_free))
+    monkeypatch.setattr(turns, "_has_responsive_node", lambda: True)
     return lease
 
 
@@ -568,6 +571,7 @@ def test_a_unit_that_somebody_else_wrote_stays(shop):
     assert len(shop.units) == 2
 
 
+@pytest.mark.usefixtures("turn")
 def test_uninstall_says_what_the_other_machines_lose(shop):
     shop.grow(down=["office"])
     shop.sell()
