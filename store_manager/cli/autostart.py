@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shlex
+import sys
 from pathlib import Path
 
 import click
@@ -11,7 +12,7 @@ import click
 from store_manager import machine_files
 from store_manager.hosting.node.nodes import MAX_NODES
 from store_manager.hosting.run import local_nodes
-from store_manager.hosting.system import systemd
+from store_manager.hosting.system import login_folders, systemd
 from store_manager.settings.names import NAMES
 
 
@@ -26,6 +27,7 @@ from store_manager.settings.names import NAMES
 )
 def autostart(nodes: int | None, output: Path) -> None:
     """Write a systemd unit that starts the shop of this folder at boot, as the user who owns its data."""
+    login_folders.require_open(Path.cwd(), machine_files.HOME.path, Path(sys.base_prefix))
     unit = systemd.describe(Path.cwd(), machine_files.HOME.path.resolve(), local_nodes.choose_nodes(nodes))
     systemd.write(unit, output)
     name = shlex.quote(output.name if output.parent == systemd.UNITS else str(output.resolve()))

@@ -30,6 +30,7 @@ from store_manager.hosting.setup import (
     invitations,
     launcher,
     machine_checks,
+    relocation,
     restore_step,
     restore_trial,
 )
@@ -74,6 +75,8 @@ def setup(
     restore = _Restore(source.strip(), key, confirm, skip, keep_keys) if source else None
     if restore and trial is None:
         trial = restore_trial.ask(questions)
+    if autostart and not trial:
+        relocation.leave_login_folder(questions, is_running=is_running, restores=restore is not None)
     if not trial:
         machine_checks.warn()
 
