@@ -142,6 +142,7 @@ def _serve(
     with (
         scheduled_backups.scheduled(deployment, settings, backup_target),
         scheduled_audits.scheduled(deployment, settings),
+        deployment.compacting(settings),
     ):
         server.serve(settings, worker)
 

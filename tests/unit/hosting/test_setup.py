@@ -487,6 +487,7 @@ def test_a_start_and_an_upgrade_say_how_an_old_unit_is_renewed(folder, old_unit,
     monkeypatch.setattr(startup.server, "find_address", Mock(side_effect=DeploymentInvalid("Enough.")))
     assert advice in CliRunner().invoke(main, ["run"]).output
     monkeypatch.setattr(trial_run.member_state, "exists", lambda: True)
+    monkeypatch.setattr(trial_run.downloads, "fetch", Mock())
     for step in (trial_run.download, trial_run.check):
         step()
         assert advice in capsys.readouterr().out
