@@ -355,6 +355,8 @@ BACKUPS_BEFORE_UPGRADE = Folder(HOME, "before-upgrade", reset=Reset.NEVER)
 BACKUPS = Folder(HOME, "backups", reset=Reset.NEVER)
 DEFAULT_BACKUPS = Folder(BACKUPS, "{}", reset=Reset.NEVER)
 """The backups of `run` without BACKUP_TO, by the name of the shop's folder, or else by the keyspace."""
+ENDING_LISTS = Folder(HOME, "erased", reset=Reset.NEVER)
+"""This machine's copy of the list of erased customers and voided cards (`maintenance/backups/ending_lists.py`)."""
 DATED_COPY = Folder(HOME, "copy-{}", reset=Reset.NEVER)
 """The shops as they were before an upgrade, by its time."""
 SET_ASIDE_SHOP = Folder(HOME, "store-{}.until-{}", reset=Reset.NEVER)

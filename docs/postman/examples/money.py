@@ -49,7 +49,9 @@ USERS = (
     Example("list_twins", query={"name": "Chen, Sam", "phone": "514 555 0142"}),
     Example("set_user_note", NEW_USER, body={"note": "Allergic to nuts"}),
     Example("get_user_note", NEW_USER),
+    Example("export_user", NEW_USER),
     Example("delete_user_note", NEW_USER),
+    Example("preview_erasure", NEW_USER),
     Example("delete_user", NEW_USER),
     Example("set_account", CUSTOMER, body={"limit": "500.00", "due_days": 30}),
     Example(

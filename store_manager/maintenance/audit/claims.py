@@ -20,7 +20,8 @@ from store_manager.models.claims import KITS, SKU, Claim, ResourceState
 from store_manager.models.products import Product
 from store_manager.models.users import User
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
+from store_manager.services.privacy import erasures
 from store_manager.services.unique_values import claims, locks, lookups
 from store_manager.services.unique_values.columns import ClaimKey
 

@@ -15,6 +15,7 @@ from store_manager.maintenance.backups import (
     dated_backups,
     disk_marker,
     encryption,
+    ending_lists,
     files,
     generations,
     marks,
@@ -30,7 +31,7 @@ from store_manager.maintenance.backups.targets import Target
 from store_manager.maintenance.node_files.file_checksums import Inventory
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
-from store_manager.services.system import alarms, backup_keys, backup_records, kept_backups
+from store_manager.services.system import alarms, backup_keys, backup_records, kept_backups, upgrades
 from store_manager.services.till_records import seals
 
 if TYPE_CHECKING:
@@ -118,7 +119,21 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
         machine_files.NEWEST_BACKUP_DIGEST.write_or_log(f"{saved.address}\n{digest}")
         _update_alarms(target.watcher, saved)
         backup_keys.update_alarm(target.watcher)
+    if target.is_recorded:
+        _list_endings(database, target, saved)
     return saved
+
+
+def _list_endings(database: Database, target: Target, saved: Saved) -> None:
+    """Bring the list beside the backups up to date, unless the store's tables still wait for their upgrade."""
+    present, copiers = tables.list_present(database), tables.list_copiers()
+    if not all(present.get(table, set()) >= copiers[table].columns.keys() for table in ("users", "gift_cards")):
+        return
+    may_be_remembered = bool(saved.manifest.previous) and upgrades.is_finished()
+    try:
+        ending_lists.write(target.storage, ending_lists.read_store(may_be_remembered=may_be_remembered))
+    except (StorageFailed, BackupFailed) as error:
+        raise BackupFailed(f"{saved.address} was written, but the list of erased customers was not: {error}") from error
 
 
 def _require_store(database: Database) -> None:

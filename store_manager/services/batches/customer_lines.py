@@ -11,9 +11,10 @@ from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.parties import DETAILS
 from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.batches.resources import ResourceKind, compare_values
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.money import accounts
 from store_manager.services.orders import queries
+from store_manager.services.privacy import erasures
 from store_manager.services.shop import locations
 from store_manager.services.unique_values import lookups
 

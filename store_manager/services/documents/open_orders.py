@@ -1,7 +1,7 @@
 """Finds the open orders that depend on a product or a customer, and names them in a refusal.
 
 An order counts from the moment at which it is listed, while it is still being placed. These reads take no lock, so a
-guard first makes itself known to the orders that come later: see `catalogue.ordered_products` and `customers.erasures`.
+guard first makes itself known to the orders that come later: see `catalogue.ordered_products` and `privacy.erasures`.
 """
 
 from __future__ import annotations

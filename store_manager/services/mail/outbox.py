@@ -20,6 +20,7 @@ from store_manager.dao import mails as mail_rows
 from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
+from store_manager.models.claims import ResourceState
 from store_manager.models.mails import KEPT, PURCHASE_ORDER, Mail, MailStatus
 from store_manager.services.access import callers
 from store_manager.services.requests import outcomes, paging
@@ -118,15 +119,22 @@ def retry(mail_id: UUID, settings: Settings) -> Mail:
     raise Contended("Other requests keep changing this mail; nothing was changed.")
 
 
-def delete_all_of(user: User) -> None:
-    """Delete the mail of a customer in any status, also what their address got before it was theirs. Idempotent."""
-    for _, mail in _read_listed(f"for {user.user_id}"):
-        delete(mail.mail_id)
+def list_all_of(user: User) -> list[Mail]:
+    """Return the mail of a customer in any status, also what their address got before it was theirs."""
+    found = {mail.mail_id: mail for _, mail in _read_listed(f"for {user.user_id}")}
     if user.email:
         for _, mail in _read_listed(_scope_of_mailbox(user.email)):
             is_theirs = normalization.normalize_email(mail.address) == normalization.normalize_email(user.email)
-            if is_theirs and mail.queued_at <= user.updated_at:  # a new customer may have the address by now
-                delete(mail.mail_id)
+            may_be_of_next_owner = user.state == ResourceState.DELETED and mail.queued_at > user.updated_at
+            if is_theirs and not may_be_of_next_owner:
+                found[mail.mail_id] = mail
+    return list(found.values())
+
+
+def delete_all_of(user: User) -> None:
+    """Delete all that `list_all_of` finds. Idempotent."""
+    for mail in list_all_of(user):
+        delete(mail.mail_id)
 
 
 def delete(mail_id: UUID) -> None:

@@ -23,6 +23,7 @@ from store_manager.money import ZERO
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import bookings, books, gift_cards, open_items, summaries
 from store_manager.services.requests import outcomes, till_notes
+from store_manager.services.system import ending_signal
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -131,6 +132,8 @@ def book_recovery(card_id: UUID, key: str) -> None:
 
 
 def _record_booking(card: Card, operation: CardOperation) -> Posting | None:
+    if operation.ends_code and card.is_gift_card:
+        ending_signal.announce()
     booking = booking_of(card, operation)
     return books.record_booking(booking) if booking else None
 

@@ -23,7 +23,7 @@ from store_manager.models.order_money import AppliedLoyaltyRule
 from store_manager.models.orders import SALE_STATUSES, CustomerChange, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
-from store_manager.services.customers import erasures
+from store_manager.services.customers import erasure_guards
 from store_manager.services.indexes import change_log, change_plans, group_savings
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import invoices, lifecycle, settling, unused_addresses
@@ -89,7 +89,7 @@ def set_customer(
         at = max(clocks.now(), max(earlier) + clocks.TICK)
         listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details="customer")
         planned = _plan(order, user, at).replace(address_id=_choose_address(order, keep_address=keep_address))
-        with erasures.giving_order(order, user_id), lifecycle.changing(order, at):
+        with erasure_guards.giving_order(order, user_id), lifecycle.changing(order, at):
             write = partial(order_rows.set_customer, planned, at=at)
             if changed := change_plans.make_edit(listed, order.head.edit_id, write):
                 if order.has_address:

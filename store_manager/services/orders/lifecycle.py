@@ -31,7 +31,7 @@ from store_manager.models.orders import (
     OrderStatus,
 )
 from store_manager.services.access import callers
-from store_manager.services.customers import erasures
+from store_manager.services.customers import erasure_guards
 from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.protocol import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings
@@ -226,7 +226,7 @@ def pay(
 
     def step(order: Order) -> Order | None:
         check_allowed(order, OrderStatus.PAID)
-        erasures.require_payable(order)
+        erasure_guards.require_payable(order)
         stamp = payment_entries.make_stamp(clocks.now(), till, step_key_of(key))
         payments = payment_entries.plan_payments(order, entered, stamp, param)
         by_card = [payment for payment in payments if payment.card_id]

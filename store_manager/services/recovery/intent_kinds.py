@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.dao.recovery import PENDING
 from store_manager.models.intents import Scope
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.customers import erasures
 from store_manager.services.customers.users import USERS
 from store_manager.services.money import card_bookings
 from store_manager.services.orders import crash_recovery, credit_notes
+from store_manager.services.privacy import erasures
 from store_manager.services.purchasing import settling
 from store_manager.services.recovery import fences, unlisted_changes
 

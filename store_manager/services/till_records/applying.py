@@ -21,6 +21,7 @@ from store_manager.models.till_records import (
     RestoredTill,
     UploadedRecord,
 )
+from store_manager.services.privacy import endings
 from store_manager.services.shop import currencies, shop
 from store_manager.services.shop.currencies import CurrencyState
 from store_manager.services.system import leases, restores
@@ -87,6 +88,17 @@ def apply() -> None:
                 _apply_one(restored_at, row.position)
                 if end_s is not None and time.monotonic() > end_s:
                     break
+        endings.end_codes_again()
+    settle_endings()
+
+
+def settle_endings() -> None:
+    """Finish the erasures and voids that the restore has repeated, unless a till or a record is still awaited."""
+    restored_at = uploads.require_restored()
+    if not endings.were_repeated() or any(one.is_awaited for one in _list_tills(restored_at, ())):
+        return
+    if all(row.outcome for row in till_record_rows.walk(restored_at)):
+        endings.settle()
 
 
 def _apply_one(restored_at: datetime, position: str) -> None:

@@ -12,8 +12,9 @@ from store_manager.dao import indexes as index_rows
 from store_manager.dao import words as word_rows
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.indexes import search
+from store_manager.services.privacy import erasures
 from tests.support.database.statements import counted
 from tests.support.shop import shops
 

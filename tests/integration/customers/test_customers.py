@@ -16,7 +16,8 @@ from store_manager.errors import (
 )
 from store_manager.models import User
 from store_manager.models.claims import EMAIL
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
+from store_manager.services.privacy import erasures
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.unique_values import claims
 from tests.support.crashes import crash_in

@@ -213,7 +213,9 @@ def test_a_customer_is_found_changed_and_erased(api, jane):
     assert read(api, "/users/twins?name=ROY, jane", "twins", "same_name same_phone") == [(True, False)]
     api.call("PUT", f"{path}/note", note="No nuts")
     assert api.get(f"{path}/note") == {"note": "No nuts"}
+    assert api.get(f"{path}/export")["note"] == "No nuts"
     api.request("DELETE", f"{path}/note")
+    assert api.get(f"{path}/erasure")["is_possible"]
     api.request("DELETE", path)
     assert api.get(search)["users"] == []
 

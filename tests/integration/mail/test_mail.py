@@ -9,9 +9,9 @@ import pytest
 
 from store_manager.dao import mails as mail_rows
 from store_manager.dao import metadata as metadata_rows
-from store_manager.services.customers import personal_data
 from store_manager.services.mail import outbox
 from store_manager.services.mail.sending import Sender
+from store_manager.services.privacy import personal_data
 from store_manager.services.system import leases, restores
 from tests.support.crashes import CrashError, crash_at_each_write
 from tests.support.servers.mail_servers import mail_server, with_settings
@@ -183,7 +183,7 @@ def test_deleting_a_customer_deletes_their_mail(api, post, sale, monkeypatch, is
     own = api.sell(new_item(), user_id=customer["user_id"])
     waiting = [post.request(own, to=new_address()), post.request(sale, to=customer["email"])]
     if is_interrupted:
-        monkeypatch.setitem(personal_data.ERASED, ("mails",), lambda _: None)
+        monkeypatch.setattr(personal_data, "PLACES", [one for one in personal_data.PLACES if one.tables != ("mails",)])
     api.call("DELETE", f"/users/{customer['user_id']}", status=204)
     assert len(post.listed(own)) == is_interrupted
     post.sender.send_due()

@@ -53,13 +53,14 @@ from store_manager.schema.moves import Migrating
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, placing, queries, settling
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
+from store_manager.services.privacy import erasures
 from store_manager.services.recovery import recovery
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange

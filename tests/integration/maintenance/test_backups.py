@@ -31,7 +31,7 @@ from store_manager.schema.own_tables import BOOK
 from store_manager.services.access import devices, keys, staff
 from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products, supplier_matches, suppliers
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.mail import outbox
 from store_manager.services.money import accounts, books, gift_cards, opening_balances, payouts, shifts, voids
 from store_manager.services.orders import (
@@ -54,6 +54,7 @@ from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.privacy import erasures
 from store_manager.services.purchasing import purchases, steps, transfers
 from store_manager.services.shop import locations
 from store_manager.services.shop import shop as shop_settings
@@ -675,7 +676,8 @@ def test_only_the_oldest_backups_of_the_keyspace_are_deleted(database, restored,
     for name in dated + others:
         (tmp_path / name).touch()
     saved = saving.save(database, Target.at(str(tmp_path), restored.target, Retention(2)), on_progress=quiet)
-    assert {one.name for one in tmp_path.iterdir()} == {saved.address.rpartition("/")[2], dated[-1], *others}
+    left = {one.name for one in tmp_path.iterdir() if not one.match("erased-*.txt")}
+    assert left == {saved.address.rpartition("/")[2], dated[-1], *others}
 
 
 @pytest.fixture

@@ -14,13 +14,13 @@ from store_manager.maintenance.backups import encryption, fetching, incremental_
 from store_manager.maintenance.backups.errors import BackupInvalid
 from store_manager.maintenance.backups.tables import CLOSED
 from store_manager.models.parties import Party
-from store_manager.services.customers import erasures
 from store_manager.services.money import books, gift_cards, shifts
 from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales, single_invoices
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.printers import drawers
+from store_manager.services.privacy import erasures
 from store_manager.services.shop import shop
 from store_manager.services.system import backup_records, restores
 from tests.support import backups, crashes

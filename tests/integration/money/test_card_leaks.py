@@ -12,6 +12,7 @@ from store_manager.maintenance.audit.findings import Finding
 from store_manager.maintenance.audit.runs import run
 from store_manager.maintenance.backups.rolling_forward import roll_forward
 from store_manager.services.money import gift_cards, methods
+from store_manager.services.privacy import erasures
 from store_manager.services.reports import card_balances
 from tests.support.shop.cards import NO_GRACE, Books, audit, look_up
 from tests.support.shop.staff import PIN, Team, reopen
@@ -198,10 +199,10 @@ def test_the_number_on_a_refunds_receipt_finds_and_spends_its_credit(counter):
     assert look_up(counter, order_id=order["order_id"])["balance"] == "10.00"
 
 
-def test_the_credit_of_an_erased_customer_is_found_and_spent_by_the_customers_orders(counter):
+def test_the_credit_of_a_customer_whom_an_older_release_has_erased_is_found_and_spent_by_their_orders(counter):
     ann = new_customer(counter)
     order = give_credit(counter, user_id=ann)
-    counter.request("DELETE", f"/users/{ann}")
+    erasures.erase_again(UUID(ann))
 
     assert (
         look_up(counter, user_id=ann)["balance"] == look_up(counter, order_id=order["order_id"])["balance"] == "50.00"

@@ -14,8 +14,8 @@ from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.addresses import AddressCheck
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.models import OrderAddress, OrderRow
-from store_manager.services.customers import erased_addresses
 from store_manager.services.orders import address_expiry, addresses
+from store_manager.services.privacy import erased_addresses
 from store_manager.services.recovery import recovery
 from store_manager.services.till_records import lost_orders, seals
 from store_manager.services.till_records.records import Record

@@ -36,13 +36,13 @@ from store_manager.errors import (
 from store_manager.models import Product
 from store_manager.models.orders import Order
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, pending, placing, queries
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.items import change as change_items
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
+from store_manager.services.privacy import erasures
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes

@@ -315,9 +315,8 @@ def test_an_erasure_that_overtakes_a_payment_refuses_it(shop, before, amount, wr
 
     assert shop.on(order, "payment", status=409, **payment)["code"] == "ORDER_STATE_CONFLICT"
 
-    assert shop.get(f"/orders/{order['order_id']}")["entries"] == []
-    shop.on(order, "customer", "PUT", user_id=None, replaces=user_id)
-    assert shop.on(order, "payment")["status"] == "PAID"
+    after = shop.get(f"/orders/{order['order_id']}")
+    assert (after["status"], after["entries"]) == ("CANCELLED", [])
 
 
 def test_a_deposit_that_overtakes_an_erasure_keeps_the_customer(shop, before):

@@ -1,7 +1,7 @@
 """The uploads and waivers of tills after a restore."""
 
 from store_manager.dao import metadata as metadata_rows
-from store_manager.services.customers import erasures
+from store_manager.services.privacy import erasures
 from store_manager.services.system import restores
 from tests.support.effects import Call, Refused, case
 from tests.support.shop import shops

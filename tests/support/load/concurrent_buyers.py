@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING
 from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.findings import Finding, GracePeriod, Severity
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.orders import fulfilments, lifecycle, placing
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
+from store_manager.services.privacy import erasures
 from store_manager.services.stock import balances
 from tests.support.shop import shops
 

@@ -18,13 +18,14 @@ from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.money import bookings, gift_cards, journal, methods, shifts
 from store_manager.services.orders import lifecycle, sales, sold_units
 from store_manager.services.orders import settling as settling_of_orders
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
+from store_manager.services.privacy import erasures
 from store_manager.services.purchasing import settling, transfers
 from store_manager.services.recovery import recovery
 from store_manager.services.reports import month_closings

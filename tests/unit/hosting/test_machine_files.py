@@ -49,6 +49,7 @@ RELEASED_PATHS = {
     "BACKUPS_BEFORE_UPGRADE": ".lab/before-upgrade",
     "BACKUPS": ".lab/backups",
     "DEFAULT_BACKUPS": ".lab/backups/{}",
+    "ENDING_LISTS": ".lab/erased",
     "DATED_COPY": ".lab/copy-{}",
     "SET_ASIDE_SHOP": ".lab/store-{}.until-{}",
     "TRIAL_HOME": ".lab/upgrade-trial",

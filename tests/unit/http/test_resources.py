@@ -17,12 +17,13 @@ from store_manager.models import OrderRow, Stock, User
 from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.catalogue import products
-from store_manager.services.customers import erasures, users
+from store_manager.services.customers import users
 from store_manager.services.orders import fulfilments, lifecycle, placing
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
+from store_manager.services.privacy import erasures
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import Spender
 from store_manager.services.requests.idempotency_keys import derive_id

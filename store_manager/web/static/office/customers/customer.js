@@ -6,8 +6,7 @@ import { ADDRESS, usesInvoices } from "../../shared/invoices.js";
 import { phoneLink } from "../../shared/orders/contact.js";
 import { isSale } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
-import { call, download, Refused, versionOf } from "../../ui/api.js";
-import { confirm } from "../../ui/dialog.js";
+import { call, downloadFile, Refused, versionOf } from "../../ui/api.js";
 import { date, money } from "../../ui/formats.js";
 import { returnTo } from "../../ui/list/address.js";
 import { useLoad, usePages } from "../../ui/loading.js";
@@ -24,6 +23,7 @@ import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, Reco
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
 import { AccountHistory, AccountTerms, accountEntries, debtOf, TakePayment } from "./account.js";
+import { confirmErasure } from "./erasure.js";
 import { GroupPrices } from "./group-prices.js";
 import { NoteCard } from "./note.js";
 import { PointsHistory, pointsOf, voiding } from "./points.js";
@@ -71,21 +71,10 @@ function CustomerPage({ user, reload }) {
   const credit = useLoad(() => findCredit(user_id), []);
   const hasPoints = Boolean(points.data?.points || points.error || shop()?.loyalty);
 
-  const exportAddresses = () => download(`/users/${user_id}/addresses`, {}, `${user.name}.csv`);
+  const exportData = () => downloadFile(`/users/${user_id}/export`);
 
   async function erase() {
-    // The warnings must not depend on what has loaded so far.
-    const [card, balance] = await Promise.all([
-      findCredit(user_id),
-      may("get_points") ? call("GET", "/users/{user_id}/points", { path }) : null,
-    ]);
-    const text = [
-      t("erase_text"),
-      card && Number(card.balance) > 0 && t("erase_credit", { amount: money(card.balance) }),
-      balance?.points && texts("points")("erase"),
-    ];
-    const question = { title: t("erase_title", { name: user.name }), text: text.filter(Boolean).join(" ") };
-    if (await confirm({ ...question, action: t("erase_now"), isDanger: true })) {
+    if (await confirmErasure(user)) {
       await call("DELETE", "/users/{user_id}", { path, version: versionOf(user) }).catch((error) => {
         reload();
         throw error;
@@ -120,7 +109,7 @@ function CustomerPage({ user, reload }) {
         usesInvoices() && may("list_invoices") && h("a", { href: invoicesOf(user_id) }, texts("invoices")("title")),
         accountProps && accountEntries(accountProps),
         points.data && voiding(points.data, points.reload),
-        may("list_addresses") && h(Action, { run: exportAddresses }, t("export_addresses")),
+        may("export_user") && h(Action, { run: exportData }, t("export_data")),
         may("delete_user") && h(Action, { class: "danger", run: erase }, t("erase")),
       ],
       figures: [

@@ -1,0 +1,223 @@
+"""The plain list of erased customers and voided gift cards that lies beside the backups. It has only ids.
+
+Invariant: the list of a place only grows. It is all files `erased-DIGEST.txt` together. A writer adds a file with all
+that it has read and all that it knows, and only then deletes the files that it has read. No file is ever changed, so
+several machines can write at once, and a store that knows less takes nothing away. A damaged file is never deleted.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import re
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from store_manager import machine_files
+from store_manager.dao.caches import StoreCache
+from store_manager.errors import StoreError
+from store_manager.maintenance.backups import disk_marker, storages
+from store_manager.maintenance.backups.errors import StorageFailed
+from store_manager.services.privacy import endings, erasures
+from store_manager.services.privacy.endings import ErasedCustomer, VoidedCard
+from store_manager.services.shop import shop
+from store_manager.services.system import ending_signal
+from store_manager.settings import trials
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from store_manager.services.privacy.endings import Ending
+    from store_manager.settings import Settings
+
+MAX_LISTINGS = 5
+"""How often a reader begins again, because a writer has replaced a file since it was listed."""
+
+_HEADING = "# Store Manager erases these customers and voids these cards again after a restore. Keep this file.\n"
+_NAME = re.compile(r"erased-[0-9a-f]{16}\.txt")
+
+
+@dataclass
+class _List:
+    """What a place has. The `intact` files can be replaced by one that has all `endings`."""
+
+    endings: set[Ending] = field(default_factory=set)
+    intact: list[str] = field(default_factory=list)
+    problems: list[str] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class Found:
+    """The endings of all lists, the places that have a list, and a sentence for each thing that can't be read."""
+
+    endings: frozenset[Ending] = frozenset()
+    places: list[str] = field(default_factory=list)
+    problems: list[str] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class Applied:
+    """How many endings a store lacked, and the erased customers who have a balance or a paid order in it."""
+
+    customers: int
+    cards: int
+    unsettled: list[str]
+
+
+# The files
+
+
+def _name_of(content: bytes) -> str:
+    return f"erased-{hashlib.sha256(content).hexdigest()[:16]}.txt"
+
+
+def _list_files(storage: storages.Storage) -> list[str]:
+    return sorted(filter(_NAME.fullmatch, storage.list_names()))
+
+
+def _read_list(storage: storages.Storage) -> _List:
+    """Raise `StoreError` if the place can't be listed."""
+    found, names = _List(), _list_files(storage)
+    for _ in range(MAX_LISTINGS):
+        found = _List(found.endings)
+        for name in names:
+            _read_file(storage, name, found)
+        if not found.problems:
+            break
+        before, names = names, _list_files(storage)
+        if names == before:
+            break
+    return found
+
+
+def _read_file(storage: storages.Storage, name: str, found: _List) -> None:
+    try:
+        with storage.reading(name) as file:
+            file.seek(0)
+            content = file.read()
+    except (StoreError, OSError) as error:
+        found.problems.append(f"A list can't be read: {error}")
+        return
+    is_intact = _name_of(content) == name
+    for line in content.decode(errors="replace").splitlines():
+        try:
+            if line.strip() and not line.startswith("#"):
+                found.endings.add(endings.parse(line))
+        except ValueError:  # also a kind of ending that only a later release knows
+            is_intact = False
+    if is_intact:
+        found.intact.append(name)
+    else:
+        found.problems.append(f"{storage.address_of(name)} is damaged, so only its readable lines count")
+
+
+def write(storage: storages.Storage, known: Iterable[Ending]) -> None:
+    """Add endings to the list of a place. Without any, it is not touched. Raises `StoreError`. Idempotent."""
+    if not (known := set(known)):
+        return
+    present = _read_list(storage)
+    content = (_HEADING + endings.write_lines(known | present.endings)).encode()
+    name = _name_of(content)
+    if name not in present.intact:
+        storage.put(name, io.BytesIO(content))
+    for replaced in set(present.intact) - {name}:
+        with suppress(StorageFailed):  # a bucket may lock its files
+            storage.delete(replaced)
+
+
+# Keeping the lists up to date
+
+_scanned = StoreCache[tuple[str, frozenset["Ending"]] | None](lambda: None)
+"""The signal before this process's last scan, and what that scan has found."""
+
+
+def read_store(*, may_be_remembered: bool = False) -> frozenset[Ending]:
+    """Return the endings of the connected store. What is remembered lacks those that an older server has made since."""
+    signal, last = ending_signal.read(), _scanned.value
+    if not (may_be_remembered and last and last[0] == signal):
+        last = _scanned.value = signal, endings.read_all()
+    return last[1]
+
+
+def update(settings: Settings, known: frozenset[Ending] | None = None) -> list[str]:
+    """Add endings, by default those of the connected store, to the lists of this machine and of BACKUP_TO.
+
+    Return why a list could not be written. The endings of a trial are not the shop's, so it writes nothing.
+    """
+    known = read_store() if known is None else known
+    problems = []
+    for write_there in (_write_to_machine, _write_to_backups) if known and not trials.is_here() else ():
+        try:
+            write_there(settings, known)
+        except (StoreError, OSError) as error:
+            problems.append(f"The list of erased customers and voided cards was not written: {error}")
+    return problems
+
+
+def _write_to_machine(settings: Settings, known: frozenset[Ending]) -> None:
+    """Keep a managed shop's own copy, for a restore from a disk that was not connected at the time of an ending."""
+    if settings.store_address:
+        machine_files.ENDING_LISTS.path.mkdir(parents=True, exist_ok=True)
+        write(storages.Folder(machine_files.ENDING_LISTS.path), known)
+
+
+def _write_to_backups(settings: Settings, known: frozenset[Ending]) -> None:
+    if settings.backup_to:
+        storage = storages.open_storage(settings.backup_to, settings)
+        if settings.store_address and isinstance(storage, storages.Folder):
+            disk_marker.require_disk(storage)
+        write(storage, known)
+
+
+# After a restore
+
+
+def read(settings: Settings, addresses: Iterable[str] = ()) -> Found:
+    """Return the lists of this machine, of BACKUP_TO, and beside each of these backups. It needs no database."""
+    own = [str(machine_files.ENDING_LISTS.path)] if machine_files.ENDING_LISTS.path.is_dir() else []
+    configured = [settings.backup_to.rstrip("/") + "/"] if settings.backup_to else []
+    lists, problems = dict[str, _List](), list[str]()
+    for address in (*addresses, *configured, *own):
+        try:
+            storage, _ = storages.locate(address, settings)
+            if str(storage) not in lists:
+                lists[str(storage)] = _read_list(storage)
+        except StoreError as error:
+            problems.append(f"No list could be looked for in {address}: {error.message}")
+    return Found(
+        frozenset(ending for found in lists.values() for ending in found.endings),
+        [place for place, found in lists.items() if found.endings],
+        [*problems, *(problem for found in lists.values() for problem in found.problems)],
+    )
+
+
+def apply(found: Found) -> Applied:
+    """End again what the connected store has brought back. No server may run. Idempotent."""
+    lacking = endings.repeat(found.endings)
+    if lacking and not shop.read().tills:  # otherwise, the tills' records come first
+        endings.settle()
+    erased = [ending.user_id for ending in lacking if isinstance(ending, ErasedCustomer)]
+    unsettled = sorted(str(user_id) for user_id in erased if not erasures.preview(user_id).is_possible)
+    return Applied(len(erased), sum(isinstance(ending, VoidedCard) for ending in lacking), unsettled)
+
+
+def describe(found: Found, applied: Applied) -> list[str]:
+    """Return what the operator is told of the lists."""
+    lines = [f"Warning: {problem}" for problem in found.problems]
+    if found.places:
+        lines.append(
+            f"The list in {', '.join(found.places)} was applied. Customers erased again: {applied.customers:,}. "
+            f"Gift cards voided again: {applied.cards:,}"
+        )
+    else:
+        lines.append(
+            "No list of erased customers and voided gift cards was found (erased-*.txt, beside the backups). "
+            "If you have erased or voided any since this backup, do that again"
+        )
+    if applied.unsettled:
+        lines.append(
+            "These erased customers have a debt, a credit or a paid order in the backup. Unless the tills' records "
+            f"settle that, enter its payment, payout or handover again: {', '.join(applied.unsettled)}"
+        )
+    return lines

@@ -1,0 +1,158 @@
+"""What has ended for good, and no restore may bring back: erased customers and voided gift cards.
+
+A restore repeats the endings that its backup lacks, in two steps:
+
+1. `repeat` erases the customers' data and ends the cards' codes, before the store serves a request. It moves no money,
+   and changes no order.
+2. `settle` voids the cards' money, closes the accounts and cancels the unpaid orders. It waits for the tills' records,
+   because these may have paid such an order, or with such a card, before it ended.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+from store_manager.dao import conditional
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import users as user_rows
+from store_manager.errors import Contended
+from store_manager.models.claims import ResourceState
+from store_manager.models.gift_cards import NO_CODE, CardAction, CardOperation
+from store_manager.models.users import User
+from store_manager.services.access import callers
+from store_manager.services.money import gift_cards, voids
+from store_manager.services.privacy import erasures
+from store_manager.services.system import ending_signal
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+_REPEATED = "repeated_endings"
+"""The metadata entry with the endings that restores have repeated. Each is a line."""
+
+
+@dataclass(frozen=True)
+class ErasedCustomer:
+    """A customer who was erased."""
+
+    user_id: UUID
+
+    def __str__(self) -> str:
+        return f"customer {self.user_id}"
+
+    def is_known(self) -> bool:
+        """Tell whether the store has this erasure."""
+        user = user_rows.find(self.user_id)
+        return user is not None and user.state == ResourceState.DELETED
+
+    def repeat(self) -> None:
+        """Take step 1. Idempotent."""
+        erasures.erase_again(self.user_id)
+
+    def settle(self) -> None:
+        """Take step 2. Idempotent."""
+        erasures.end_business(self.user_id)
+
+
+@dataclass(frozen=True)
+class VoidedCard:
+    """The void of a gift card, with its time (naive UTC) and the key of its operation."""
+
+    card_id: UUID
+    at: datetime
+    operation: str
+
+    def __str__(self) -> str:
+        return f"card {self.card_id} {self.at.isoformat()} {self.operation}"
+
+    def is_known(self) -> bool:
+        """Tell whether the store has this void."""
+        return card_rows.find_operation(self.card_id, self.operation) is not None
+
+    def repeat(self) -> None:
+        """Take step 1, unless the card is missing or has got a new code since the void. Idempotent."""
+        for _ in conditional.attempts():
+            card = card_rows.find(self.card_id, serial=True)
+            if card is None or not card.is_gift_card or gift_cards.is_voided(card):
+                return
+            if any(one.kind == CardAction.NEW_CODE and one.at > self.at for one in gift_cards.history(self.card_id)):
+                return
+            if card_rows.fence(card.replace(code_id=NO_CODE)):
+                return
+        raise Contended("Other requests kept changing a voided gift card.")
+
+    def settle(self) -> None:
+        """Take step 2. Idempotent."""
+        voids.end_again(self.card_id, self.operation, self.at)
+
+
+type Ending = ErasedCustomer | VoidedCard
+
+
+def parse(line: str) -> Ending:
+    """Return the ending whose text is this line. Raises `ValueError`."""
+    match line.strip().split(" ", 3):
+        case ["customer", user_id]:
+            return ErasedCustomer(UUID(user_id))
+        case ["card", card_id, at, operation] if (moment := datetime.fromisoformat(at)).tzinfo is None:
+            return VoidedCard(UUID(card_id), moment, operation)
+    raise ValueError("The line is no ending.")
+
+
+def write_lines(endings: Iterable[Ending]) -> str:
+    """Return the same text for the same endings, with one in each line."""
+    return "".join(sorted(f"{ending}\n" for ending in endings))
+
+
+def read_all() -> frozenset[Ending]:
+    """Return all endings that the store knows, also those of older releases. It scans the customers and the cards."""
+    customers = (user for page in scanned_rows.scan_table(User, ("user_id", "state")) for user in page.items)
+    erased = [ErasedCustomer(user.user_id) for user in customers if user.state == ResourceState.DELETED]
+    return frozenset({*erased, *_scan_voids(), *_read_repeated()})
+
+
+def _scan_voids() -> Iterator[VoidedCard]:
+    for page in scanned_rows.scan_table(CardOperation, ("card_id", "operation", "kind", "order_id", "at")):
+        for operation in page.items:
+            if operation.ends_code and (card := card_rows.find(operation.card_id)) and card.is_gift_card:
+                yield VoidedCard(card.card_id, operation.at, operation.operation)
+
+
+def _read_repeated() -> list[Ending]:
+    return [parse(line) for line in (metadata_rows.find(_REPEATED) or "").splitlines()]
+
+
+def repeat(endings: Iterable[Ending]) -> list[Ending]:
+    """Take step 1 for those of these endings that the store lacks, and return them. No server may run. Idempotent."""
+    lacking = [ending for ending in endings if not ending.is_known()]
+    if lacking:
+        metadata_rows.record(_REPEATED, write_lines({*lacking, *_read_repeated()}))
+        ending_signal.announce()
+    with callers.as_service():
+        for ending in _read_repeated():  # an earlier call may have been interrupted
+            ending.repeat()
+    return lacking
+
+
+def were_repeated() -> bool:
+    """Tell whether a restore has repeated any ending."""
+    return bool(_read_repeated())
+
+
+def end_codes_again() -> None:
+    """Take step 1 again for the cards, because a till's record may have brought one back. Idempotent."""
+    for ending in _read_repeated():
+        if isinstance(ending, VoidedCard):
+            ending.repeat()
+
+
+def settle() -> None:
+    """Take step 2 for all that restores have repeated. Call it when no record of a till is missing. Idempotent."""
+    with callers.as_service():
+        for ending in _read_repeated():
+            ending.settle()
