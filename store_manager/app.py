@@ -37,7 +37,7 @@ from store_manager.controllers.ring import cluster, ring_page
 from store_manager.controllers.shop import locations, office_page, promotion_overlaps, shop, till_page
 from store_manager.controllers.spreadsheets import spreadsheets
 from store_manager.controllers.stock import stocks
-from store_manager.controllers.system import backups, explanations, health
+from store_manager.controllers.system import backups, explanations, health, progress
 from store_manager.controllers.till_records import till_records
 from store_manager.database.connections import connect
 from store_manager.database.connectors import DatabaseConnector
@@ -108,6 +108,7 @@ NAMESPACES = (
     backups.ns,
     till_records.ns,
     health.ns,
+    progress.ns,
     explanations.ns,
 )
 """The API's namespaces, in the order in which Swagger shows them."""

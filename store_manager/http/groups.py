@@ -36,7 +36,10 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "access": ("Access keys, staff, devices and sessions", ("keys", "staff", "devices", "session")),
     "events": ("What has changed, as a feed or by webhooks", ("events", "webhooks")),
     "backup": ("Backups, and the tills' records after a restore", ("backup", "restore")),
-    "health": ("The state of the service and its nodes, and the error codes", ("health", "cluster", "problems")),
+    "health": (
+        "The state of the service and its nodes, and the error codes",
+        ("health", "cluster", "progress", "problems"),
+    ),
 }
 """The description and the tags of each group."""
 

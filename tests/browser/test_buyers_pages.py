@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 from store_manager import clocks
 from store_manager.errors import ReportNotReady
 from store_manager.services.reports import last_year
+from store_manager.services.requests import long_reports
 from tests.support.browser.order_pages import save_file
 from tests.support.plugins.times import at
 
@@ -20,15 +21,20 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
     page.see("Purchases", "Orchard $30.00 $12.00 $18.00", "the supplier of its latest delivery")
     page.check("margins-by-supplier")
 
-    is_ready, compare = threading.Event(), last_year.compare
+    has_shown_early, is_ready, compare = threading.Event(), threading.Event(), last_year.compare
 
     def compare_slowly(*arguments):
+        if not has_shown_early.is_set():  # the first response has not begun
+            long_reports.advance(0.25)
+            has_shown_early.wait(60)
         if not is_ready.wait(0.3):
             raise ReportNotReady("Not yet.", progress=40)
         return compare(*arguments)
 
     monkeypatch.setattr(last_year, "compare", compare_slowly)
     page.fill("All reports", "Compare with last year")
+    page.see("Adding up the figures: 25%")
+    has_shown_early.set()
     page.see("Adding up the figures: 40%")
     page.check("report-progress")
     is_ready.set()

@@ -84,5 +84,6 @@ HEALTH = (
     Example("get_metrics"),
     Example("get_cluster", checks=("answer.ranges.length > 0",)),
     Example("trace_product", TEA, query={"level": "ONE"}, checks=("answer.outcome === 'ANSWERED'",)),
+    Example("get_progress", "00000000-0000-4000-8000-000000000001"),
     Example("explain_problem", "STOCK_SHORT"),
 )

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any, cast
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import ReportNotReady
-from store_manager.services.requests import throttling
+from store_manager.services.requests import progress, throttling
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterator
@@ -138,11 +138,14 @@ def advance(done: float = 0.0) -> None:
     """
     run, now_s = _present.get(), time.monotonic()
     if run is None:
+        if done:
+            progress.note(done)
         return
     if now_s > run.wanted_until_s:
         raise ReportNotReady("Nobody has asked for this report again.")
     start, end = run.part
     run.progress = max(run.progress, start + min(done, 1) * (end - start))
+    progress.note(run.progress)
     if now_s - run.began_s > UNHINDERED_S:
         throttling.give_way(min(PAUSE_PER_WORK * (now_s - run.paused_s), MAX_PAUSE_S))
     run.paused_s = time.monotonic()

@@ -56,6 +56,7 @@ WITHOUT_DATABASE = {
     "GET /session": "",
     "GET /shop/presets": "",
     "GET /problems/{code}": "",
+    "GET /progress/{request_id}": "",
 }
 """What answers without the database, and the form of its 503, if it has one."""
 
@@ -168,6 +169,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /cluster", "GET /cluster/trace/{product_id}"),
         *(f"GET /{name}" for name in ("health", "health-check", "livez", "readyz", "metrics")),
         "GET /problems/{code}",
+        "GET /progress/{request_id}",
         "GET /backup",
         *("GET /restore", "GET /restore/report"),
         *(f"POST /restore/{name}" for name in ("erasure-checks", "uploads", "waivers", "applications")),
@@ -315,7 +317,15 @@ def test_creating_answers_document_their_headers(operations: dict[str, Any]) -> 
 
 def test_every_get_of_what_is_stored_takes_a_level_and_says_who_answered(operations: dict[str, Any]) -> None:
     for name, operation in operations.items():
-        if operation["tags"] in (["health"], ["problems"], ["cluster"], ["keys"], ["session"], ["spreadsheets"]):
+        if operation["tags"] in (
+            ["health"],
+            ["problems"],
+            ["progress"],
+            ["cluster"],
+            ["keys"],
+            ["session"],
+            ["spreadsheets"],
+        ):
             continue
         if operation["tags"] in (["staff"], ["devices"]):  # access is always read at the serial level
             continue

@@ -24,7 +24,7 @@ export function ReportProgress() {
   const text = texts("ui")("report_progress", { percent });
   return h(
     "div",
-    null,
+    { class: "report-progress" },
     h("p", { role: "status" }, text),
     h("progress", { "aria-label": text, max: 100, value: percent }),
   );

@@ -12,6 +12,7 @@ import { isOtherStore, noteStore, ownStoreId, HEADER as STORE_HEADER } from "./s
 
 const TIMEOUT_MS = 15000;
 const MAX_APPROVALS = 3;
+const PROGRESS_EVERY_MS = 800;
 /** An identical call within this time counts as a retry of one that got no response. */
 const RETRY_WITHIN_MS = 120_000;
 
@@ -56,8 +57,8 @@ export const hooks = {
   bookAgain: async () => false,
   /** Set by a till. It gets the records of what a call has booked. @type {((texts: string[], customerId?: string) => Promise<void>) | null} */
   keepRecords: null,
-  /** Told how far a long report is, and with null that it has ended. @type {(address: string, percent: number | null) => void} */
-  progress: () => {},
+  /** Told how far a long request is, and with null that it has ended. @type {((address: string, percent: number | null) => void) | null} */
+  progress: null,
   /** Told the alarm that says why the database does not run, and "" when a call succeeds. @type {(code: string) => void} */
   outage: () => {},
 };
@@ -241,20 +242,49 @@ async function send(method, path, address, options) {
   // A list keeps its search in the address, after the question mark.
   const presentPage = () => globalThis.location?.hash.split("?")[0];
   const page = presentPage();
+  const requestId = newKey();
+  const named = { ...options, headers: { "X-Request-ID": requestId, ...options.headers } };
+  const stopFollowing = followProgress(requestId, (percent) => {
+    hooks.progress?.(address, presentPage() === page ? percent : null);
+  });
   try {
     for (;;) {
       try {
-        return await sendAllowed(method, path, address, options);
+        return await sendAllowed(method, path, address, named);
       } catch (error) {
         if (!(error instanceof Unanswered) || error.progress === undefined || presentPage() !== page) {
           throw error;
         }
-        hooks.progress(address, error.progress);
+        hooks.progress?.(address, error.progress);
       }
     }
   } finally {
-    hooks.progress(address, null);
+    stopFollowing();
+    hooks.progress?.(address, null);
   }
+}
+
+/**
+ * Ask the store again and again how far a request is, if the page shows that. Return the function that stops it.
+ * @param {string} requestId @param {(percent: number) => void} show
+ */
+function followProgress(requestId, show) {
+  let isWanted = hooks.progress !== null;
+  let timer = isWanted ? setTimeout(ask, PROGRESS_EVERY_MS) : undefined;
+  async function ask() {
+    const asking = fetch(url(`/progress/${requestId}`), { signal: abortAfter(TIMEOUT_MS) });
+    const { percent } = await asking.then((response) => response.json()).catch(() => ({}));
+    if (isWanted) {
+      timer = setTimeout(ask, PROGRESS_EVERY_MS);
+      if (typeof percent === "number") {
+        show(percent);
+      }
+    }
+  }
+  return () => {
+    isWanted = false;
+    clearTimeout(timer);
+  };
 }
 
 /**
