@@ -36,7 +36,16 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.protocol import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
-from store_manager.services.orders import effects, line_notes, money_taken, payment_entries, refusals, settling, waiting
+from store_manager.services.orders import (
+    effects,
+    line_notes,
+    money_taken,
+    payment_entries,
+    refusals,
+    settling,
+    waiting,
+    web_shops,
+)
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
@@ -124,6 +133,7 @@ def change(
     """
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
+        web_shops.require_within_reach(order, "change its details")
         check_version(order.head.version, version)
         require_placed(order)
         if "pickup_at" in wanted.details:

@@ -484,7 +484,8 @@ def a_card_gets_a_new_code_and_another_is_voided_after_the_cards_were_read(shop)
     _, code = gift_cards.replace_code(gift_cards.id_of(lost))
     voids.void(gift_cards.id_of(stolen))
     yield RESTORED
-    assert [gift_cards.get_by_code(one).balance for one in (code, stolen)] == [50, 0]
+    voided = gift_cards.get(gift_cards.id_of(stolen))
+    assert (gift_cards.get_by_code(code).balance, voided.balance, gift_cards.is_voided(voided)) == (50, 0, True)
 
 
 @story

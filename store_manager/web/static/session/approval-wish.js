@@ -3,6 +3,8 @@
 /** These calls need the right to another operation, whose text would mislead. @type {Record<string, string | undefined>} */
 const WISHES = {
   "batch_prices PUT /orders/{id}/customer": "pass_on_prices",
+  "batch_prices PATCH /users/{id}": "change_privileged_customer",
+  "set_account PATCH /users/{id}": "change_privileged_customer",
   "return_items PATCH /orders/{id}": "overwrite_note",
   "set_account POST /users/{id}/account/payments": "overpayment",
 };

@@ -61,8 +61,9 @@ export function CustomerForm({ user, typed, onSaved, onTwin = onSaved, onClose }
   /** @param {string} user_id @param {Values} changes */
   async function change(user_id, changes) {
     const path = { user_id };
+    const summary = [user?.name ?? "", ...Object.values(changes).map((value) => `→ ${value ?? "—"}`)];
     try {
-      return await call("PATCH", "/users/{user_id}", { path, body: changes, version });
+      return await call("PATCH", "/users/{user_id}", { path, body: changes, version, summary });
     } catch (error) {
       if (error instanceof Refused && error.code === "VERSION_STALE") {
         setVersion(versionOf(await call("GET", "/users/{user_id}", { path })));
