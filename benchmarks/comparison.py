@@ -1,13 +1,16 @@
-"""The store beside version 1.4.0, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
+"""The store beside version 1.5.0, Vendure on PostgreSQL, and bare Flask on PostgreSQL, in one run.
 
-    make bench-peers                    all of it, in about 20 minutes
+    make bench-peers                    all of it, in about 40 minutes
     make bench-peers ARGS=--short       only tries the steps; the figures mean nothing
     make bench-peers ARGS="--stores-only --rounds 1"    the two versions alone: enough for their memory
 
 Each shop has one server process, and a database that flushes to disk before it responds. Each store is
-started by its own `store-manager run`, with its own node. Both first sell for a minute, so that Java has compiled its
-code. The shops take turns in an order that rotates. Every response is checked, and so is the final stock. At the end,
-each store is started again on its data, while the other one is stopped.
+started by its own `store-manager run`, with its own node. Both first import a round and sell for a minute, so that
+Java has compiled its code. The shops take turns in an order that rotates. Every response is checked, and so is the
+final stock. At the end, each store is started again on its data, while the other one is stopped.
+
+Both stores run on this Python, with this checkout's packages. So a gain is that of the code and the node's settings,
+and not that of a newer Python. The run records how Python was built, which changes a sale's cost by up to a fifth.
 
 Rates, CPU time and flushes are medians of the turns; latencies are of all turns together. A single till feels each
 pause of the machine, so it has five turns in a round. Flushes are those of all disks, so they need a quiet machine.
@@ -58,12 +61,12 @@ if TYPE_CHECKING:
     from benchmarks.shops.base import Shop
     from benchmarks.shops.tills import Till
 
-LAST_RELEASE = "6ec018a6"
+LAST_RELEASE = "d3fcba5d"
 NETWORK, OTHER_NETWORK = "127.0.11", "127.0.13"
 PORTS = range(5171, 5177)
 LINES = 3
-ROWS = 200
-"""How many products one round imports, gives a new price, and counts."""
+IMPORTED_ROWS, LISTED_ROWS = 2_000, 200
+"""How many products one round imports, and how many it gives a new price and counts."""
 
 MAX_STARTS = 3
 
@@ -141,7 +144,7 @@ def rotate(shops: list[Shop], rounds: int) -> Iterator[tuple[int, list[Shop]]]:
 async def measure_imports(shops: list[Shop], rounds: int, share: float) -> Results:
     """Import products into each shop in each round, and leave the shops ready to sell them."""
     results: Results = defaultdict(list)
-    rows = round(ROWS * share)
+    rows = round(IMPORTED_ROWS * share)
     for number, ordered in rotate(shops, rounds):
         articles = list_articles(number * rows, rows)
         for shop in ordered:
@@ -158,7 +161,7 @@ async def measure_imports(shops: list[Shop], rounds: int, share: float) -> Resul
 async def measure_lists(shops: list[Shop], rounds: int, share: float) -> Results:
     """Send each shop a price list and a stock count in each round. Every row differs from what the shop has."""
     results: Results = defaultdict(list)
-    rows, cents, units = round(ROWS * share), 975, UNITS + 1
+    rows, cents, units = round(LISTED_ROWS * share), 975, UNITS + 1
     for number, ordered in rotate(shops, rounds):
         skus = [article.sku for article in list_articles(number * rows, rows)]
         for shop in ordered:

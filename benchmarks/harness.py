@@ -7,6 +7,7 @@ import os
 import platform
 import shlex
 import sys
+import sysconfig
 import uuid
 from contextlib import closing, contextmanager
 from dataclasses import replace
@@ -121,13 +122,16 @@ def format_markdown(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> s
 
 def describe_run() -> dict[str, Any]:
     """Return the command, the date and the machine of this run."""
+    program = Path(sys.argv[0])
+    module = program.parent.name if program.stem == "__main__" else program.stem
     return {
-        "command": shlex.join(["python", "-m", f"benchmarks.{Path(sys.argv[0]).stem}", *sys.argv[1:]]),
+        "command": shlex.join(["python", "-m", f"benchmarks.{module}", *sys.argv[1:]]),
         "date": datetime.now(UTC).isoformat(timespec="seconds"),
         "processor": _processor(),
         "cores": os.cpu_count(),
         "memory_gib": round(psutil.virtual_memory().total / 2**30, 1),
         "python": platform.python_version(),
+        "python_build": _describe_python_build(),
         "load_before": [round(load, 2) for load in LOAD_AT_START],
     }
 
@@ -142,6 +146,14 @@ def write_json(path: str, rows: list[dict[str, Any]], **summary: Any) -> None:
     target = Path(path)
     target.parent.mkdir(parents=True, exist_ok=True)
     target.write_text(json.dumps({**describe_run(), **summary, "rows": rows}, indent=1) + "\n", encoding="utf-8")
+
+
+def _describe_python_build() -> str:
+    """Return the compiler, and those options of Python's build that bear on its speed."""
+    options = shlex.split(sysconfig.get_config_var("CONFIG_ARGS") or "")
+    optimizing = ("--enable-optimizations", "--with-lto", "--enable-bolt", "--with-tail-call", "--enable-experimental")
+    found = [one for one in options if one.startswith((*optimizing, "--enable-shared", "--with-pydebug"))]
+    return f"{platform.python_compiler()}, {' '.join(found) or 'no option that bears on speed'}"
 
 
 def _processor() -> str:
