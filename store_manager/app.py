@@ -139,7 +139,7 @@ def create_app(
         first_key.require_well_formed(settings.store_first_key)
     app = _StoreApp(__name__, static_folder=WEB / "static", template_folder=WEB / "templates")
     app.config["MAX_CONTENT_LENGTH"] = settings.max_body_bytes
-    access_keys = AccessKeys(is_open=settings.is_local)
+    access_keys = AccessKeys(is_open=settings.is_local, is_shared=database is None)
     if database is None:
         check = partial(_check_data, settings, access_keys)
         connector = DatabaseConnector(partial(connect, settings), check, explain=upgrades.require_servable)
