@@ -49,10 +49,11 @@ def shop(machines):
     return shop
 
 
-def test_the_first_repair_runs_by_itself_and_nothing_is_wrong(shop):
+def test_the_first_repair_runs_by_itself_and_only_the_key_is_missing(shop):
     assert eventually(lambda: "full repair is complete" in shop.hosts[0].compose("logs repairs"), START_S)
-    eventually(lambda: not shop.client.call("GET", "/health")[1]["reasons"], START_S)  # until the first backup
-    assert shop.client.call("GET", "/health")[1]["reasons"] == []
+    eventually(lambda: shop.client.call("GET", "/health")[1]["alarms"], START_S)  # until the first backup
+    [reason] = shop.client.call("GET", "/health")[1]["reasons"]
+    assert "store-manager backup-key" in reason, "only the backups' key is missing"
 
 
 def test_the_default_password_is_refused(shop):
