@@ -344,7 +344,7 @@ class InsufficientBalance(Conflict):
 
 
 class CustomerOwes(Conflict):
-    """The customer's account has a debt or a credit, and so the customer can't be erased."""
+    """The customer has a debt, a credit on account or store credit, and so the customer can't be erased."""
 
     code = "CUSTOMER_OWES"
 

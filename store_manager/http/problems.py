@@ -134,7 +134,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         409, "More units than the transfer or purchase order has", "`lines` says how many can arrive or go back."
     ),
     "INSUFFICIENT_BALANCE": ProblemType(409, "The card or drawer holds too little", "`detail` says what is left."),
-    "CUSTOMER_OWES": ProblemType(409, "The account is not settled", "First take a payment, write off or pay out."),
+    "CUSTOMER_OWES": ProblemType(409, "A balance is not settled", "First take a payment, write off, pay out or void."),
     "ORDERS_OPEN": ProblemType(409, "Open orders depend on it", "First hand over or cancel the `orders`."),
     "SHIFT_CLOSED": ProblemType(409, "The shift is already closed", "`GET /tills` names the open shift."),
     "IDEMPOTENCY_KEY_IN_USE": ProblemType(

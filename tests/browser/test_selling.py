@@ -48,7 +48,15 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     page.click("Save")
     page.see("438-555-0188", "No <b>nuts</b>", "Change the note")
 
+    items = [{"product_id": site.product()["product_id"], "quantity": 1}]
+    unpaid, paid = (site.post("/orders", {"items": items, "user_id": user["user_id"]}) for _ in range(2))
+    site.post(f"/orders/{paid['order_id']}/payment", {"method": "CARD"})
     page.click("Erase")
+    page.see("be erased yet", f"The open order {paid['number']} has a payment.")
+    page.click("Close")
+    site.post(f"/orders/{paid['order_id']}/fulfilment", {})
+    page.click("Erase")
+    page.see(f"The unpaid order {unpaid['number']} will be cancelled.", "Issued invoices are tax records")
     page.click("Erase for good")
     page.see("The customer is erased.")
     assert site.get(f"/users?search={word}")["users"] == []

@@ -1,4 +1,4 @@
-"""The plain list of erased customers and voided gift cards that lies beside the backups. It has only ids.
+"""The plain list of erased customers and ended codes of gift cards that lies beside the backups. It has only ids.
 
 Invariant: the list of a place only grows. It is all files `erased-DIGEST.txt` together. A writer adds a file with all
 that it has read and all that it knows, and only then deletes the files that it has read. No file is ever changed, so
@@ -10,8 +10,11 @@ from __future__ import annotations
 import hashlib
 import io
 import re
+import time
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager import machine_files
@@ -20,7 +23,7 @@ from store_manager.errors import StoreError
 from store_manager.maintenance.backups import disk_marker, storages
 from store_manager.maintenance.backups.errors import StorageFailed
 from store_manager.services.privacy import endings, erasures
-from store_manager.services.privacy.endings import ErasedCustomer, VoidedCard
+from store_manager.services.privacy.endings import ErasedCustomer, ReplacedCode, VoidedCard
 from store_manager.services.shop import shop
 from store_manager.services.system import ending_signal
 from store_manager.settings import trials
@@ -34,7 +37,13 @@ if TYPE_CHECKING:
 MAX_LISTINGS = 5
 """How often a reader begins again, because a writer has replaced a file since it was listed."""
 
-_HEADING = "# Store Manager erases these customers and voids these cards again after a restore. Keep this file.\n"
+RETRY_S = 10.0
+"""How soon a `Keeper` tries a place again that it could not write to."""
+
+RECHECK_S = 300.0
+"""How often it looks at a list that was complete, because the owner may have swapped the disk."""
+
+_HEADING = "# Store Manager erases these customers and ends these cards' codes again after a restore. Keep this file.\n"
 _NAME = re.compile(r"erased-[0-9a-f]{16}\.txt")
 
 
@@ -63,6 +72,8 @@ class Applied:
     customers: int
     cards: int
     unsettled: list[str]
+    without_code: list[str] = field(default_factory=list)
+    """The gift cards whose replaced code has ended again."""
 
 
 # The files
@@ -140,14 +151,18 @@ def read_store(*, may_be_remembered: bool = False) -> frozenset[Ending]:
     return last[1]
 
 
-def update(settings: Settings, known: frozenset[Ending] | None = None) -> list[str]:
-    """Add endings, by default those of the connected store, to the lists of this machine and of BACKUP_TO.
+def update(
+    settings: Settings, known: frozenset[Ending] | None = None, storage: storages.Storage | None = None
+) -> list[str]:
+    """Add endings to the lists of this machine and of a storage: by default the connected store's, and BACKUP_TO.
 
     Return why a list could not be written. The endings of a trial are not the shop's, so it writes nothing.
     """
     known = read_store() if known is None else known
+    if not known or trials.is_here():
+        return []
     problems = []
-    for write_there in (_write_to_machine, _write_to_backups) if known and not trials.is_here() else ():
+    for write_there in (_write_to_machine, partial(_write_to_backups, storage=storage)):
         try:
             write_there(settings, known)
         except (StoreError, OSError) as error:
@@ -162,12 +177,33 @@ def _write_to_machine(settings: Settings, known: frozenset[Ending]) -> None:
         write(storages.Folder(machine_files.ENDING_LISTS.path), known)
 
 
-def _write_to_backups(settings: Settings, known: frozenset[Ending]) -> None:
-    if settings.backup_to:
+def _write_to_backups(settings: Settings, known: frozenset[Ending], storage: storages.Storage | None) -> None:
+    if storage is None and settings.backup_to:
         storage = storages.open_storage(settings.backup_to, settings)
-        if settings.store_address and isinstance(storage, storages.Folder):
-            disk_marker.require_disk(storage)
+    managed_folder = Path(settings.backup_to).expanduser() if settings.store_address else None
+    if isinstance(storage, storages.Folder) and storage.path == managed_folder:
+        disk_marker.require_disk(storage)
+    if storage is not None:
         write(storage, known)
+
+
+@dataclass
+class Keeper:
+    """Writes each ending to a schedule's place at once, or as soon as that place can be reached.
+
+    It tells nobody of a failure: the next backup writes the list too, and fails with the reason.
+    """
+
+    _signal: str = ""
+    _due_s: float = 0.0
+
+    def catch_up(self, settings: Settings, storage: storages.Storage) -> None:
+        """Update the lists if that is due. Otherwise it sends one statement. Raises `DatabaseUnavailable`."""
+        signal = ending_signal.read()
+        if signal and (signal != self._signal or time.monotonic() >= self._due_s):
+            problems = update(settings, read_store(may_be_remembered=True), storage)
+            self._signal = signal
+            self._due_s = time.monotonic() + (RETRY_S if problems else RECHECK_S)
 
 
 # After a restore
@@ -199,7 +235,9 @@ def apply(found: Found) -> Applied:
         endings.settle()
     erased = [ending.user_id for ending in lacking if isinstance(ending, ErasedCustomer)]
     unsettled = sorted(str(user_id) for user_id in erased if not erasures.preview(user_id).is_possible)
-    return Applied(len(erased), sum(isinstance(ending, VoidedCard) for ending in lacking), unsettled)
+    voided = {ending.card_id for ending in lacking if isinstance(ending, VoidedCard)}
+    with_ended_code = {ending.card_id for ending in lacking if isinstance(ending, ReplacedCode)}
+    return Applied(len(erased), len(voided), unsettled, sorted(map(str, with_ended_code - voided)))
 
 
 def describe(found: Found, applied: Applied) -> list[str]:
@@ -219,5 +257,10 @@ def describe(found: Found, applied: Applied) -> list[str]:
         lines.append(
             "These erased customers have a debt, a credit or a paid order in the backup. Unless the tills' records "
             f"settle that, enter its payment, payout or handover again: {', '.join(applied.unsettled)}"
+        )
+    if applied.without_code:
+        lines.append(
+            "These gift cards have got a new code since the backup, so their old one has ended. Unless the tills' "
+            f"records bring the new one back, replace it again: {', '.join(applied.without_code)}"
         )
     return lines

@@ -40,6 +40,7 @@ from store_manager.services.indexes import change_plans
 from store_manager.services.money import account_listing, money_changes, open_items
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.requests import outcomes, till_notes
+from store_manager.services.system import ending_signal
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -84,6 +85,7 @@ def replace_code(card_id: UUID) -> tuple[Card, str]:
         return CardOperation(kind=CardAction.NEW_CODE, amount=ZERO, at=at, made_by=callers.caller_name())
 
     done = apply_once(card_id, f"code {uuid4()}", build, code_id=id_of(code), last4=code[-4:])
+    ending_signal.announce()
     card = get(card_id)
     till_notes.add(till_notes.CardNote(card.replace(code_id=id_of(code), last4=code[-4:]), done))
     return card, code

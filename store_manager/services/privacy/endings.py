@@ -1,4 +1,4 @@
-"""What has ended for good, and no restore may bring back: erased customers and voided gift cards.
+"""What has ended for good, and no restore may bring back: erased customers, voided gift cards and replaced codes.
 
 A restore repeats the endings that its backup lacks, in two steps:
 
@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ClassVar
 from uuid import UUID
 
 from store_manager.dao import conditional
@@ -60,38 +60,55 @@ class ErasedCustomer:
 
 
 @dataclass(frozen=True)
-class VoidedCard:
-    """The void of a gift card, with its time (naive UTC) and the key of its operation."""
+class ReplacedCode:
+    """The end of a gift card's code, with the time (naive UTC) and the key of its operation.
+
+    The list lacks the new code. So unless a till brings that back, the card keeps its money and has no code.
+    """
+
+    word: ClassVar[str] = "code"
 
     card_id: UUID
     at: datetime
     operation: str
 
     def __str__(self) -> str:
-        return f"card {self.card_id} {self.at.isoformat()} {self.operation}"
+        return f"{self.word} {self.card_id} {self.at.isoformat()} {self.operation}"
 
     def is_known(self) -> bool:
-        """Tell whether the store has this void."""
+        """Tell whether the store has this operation."""
         return card_rows.find_operation(self.card_id, self.operation) is not None
 
     def repeat(self) -> None:
-        """Take step 1, unless the card is missing or has got a new code since the void. Idempotent."""
+        """Take step 1, unless the card is missing or has got a new code since. Idempotent."""
         for _ in conditional.attempts():
             card = card_rows.find(self.card_id, serial=True)
             if card is None or not card.is_gift_card or gift_cards.is_voided(card):
                 return
-            if any(one.kind == CardAction.NEW_CODE and one.at > self.at for one in gift_cards.history(self.card_id)):
+            if any(one.kind == CardAction.NEW_CODE and one.at >= self.at for one in gift_cards.history(self.card_id)):
                 return
             if card_rows.fence(card.replace(code_id=NO_CODE)):
                 return
-        raise Contended("Other requests kept changing a voided gift card.")
+        raise Contended("Other requests kept changing a gift card whose code has ended.")
+
+    def settle(self) -> None:
+        """Do nothing: a new code moves no money."""
+
+
+@dataclass(frozen=True)
+class VoidedCard(ReplacedCode):
+    """The void of a gift card, which ends its code and its money."""
+
+    word: ClassVar[str] = "card"
 
     def settle(self) -> None:
         """Take step 2. Idempotent."""
         voids.end_again(self.card_id, self.operation, self.at)
 
 
-type Ending = ErasedCustomer | VoidedCard
+type Ending = ErasedCustomer | ReplacedCode | VoidedCard
+
+_OF_CARDS = {kind.word: kind for kind in (ReplacedCode, VoidedCard)}
 
 
 def parse(line: str) -> Ending:
@@ -99,8 +116,8 @@ def parse(line: str) -> Ending:
     match line.strip().split(" ", 3):
         case ["customer", user_id]:
             return ErasedCustomer(UUID(user_id))
-        case ["card", card_id, at, operation] if (moment := datetime.fromisoformat(at)).tzinfo is None:
-            return VoidedCard(UUID(card_id), moment, operation)
+        case [word, card_id, at, operation] if word in _OF_CARDS and datetime.fromisoformat(at).tzinfo is None:
+            return _OF_CARDS[word](UUID(card_id), datetime.fromisoformat(at), operation)
     raise ValueError("The line is no ending.")
 
 
@@ -113,13 +130,15 @@ def read_all() -> frozenset[Ending]:
     """Return all endings that the store knows, also those of older releases. It scans the customers and the cards."""
     customers = (user for page in scanned_rows.scan_table(User, ("user_id", "state")) for user in page.items)
     erased = [ErasedCustomer(user.user_id) for user in customers if user.state == ResourceState.DELETED]
-    return frozenset({*erased, *_scan_voids(), *_read_repeated()})
+    return frozenset({*erased, *_scan_cards(), *_read_repeated()})
 
 
-def _scan_voids() -> Iterator[VoidedCard]:
+def _scan_cards() -> Iterator[Ending]:
     for page in scanned_rows.scan_table(CardOperation, ("card_id", "operation", "kind", "order_id", "at")):
         for operation in page.items:
-            if operation.ends_code and (card := card_rows.find(operation.card_id)) and card.is_gift_card:
+            if operation.kind == CardAction.NEW_CODE:
+                yield ReplacedCode(operation.card_id, operation.at, operation.operation)
+            elif operation.ends_code and (card := card_rows.find(operation.card_id)) and card.is_gift_card:
                 yield VoidedCard(card.card_id, operation.at, operation.operation)
 
 
@@ -147,7 +166,7 @@ def were_repeated() -> bool:
 def end_codes_again() -> None:
     """Take step 1 again for the cards, because a till's record may have brought one back. Idempotent."""
     for ending in _read_repeated():
-        if isinstance(ending, VoidedCard):
+        if not isinstance(ending, ErasedCustomer):
             ending.repeat()
 
 

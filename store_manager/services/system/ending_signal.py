@@ -1,4 +1,4 @@
-"""Tells the process that makes the backups that a customer was erased or a gift card voided."""
+"""Tells the process that makes the backups that a customer was erased or the code of a gift card has ended."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
 """Brings back a customer who was added at a till. The points come back with the sales, which name the same id.
 
 Invariant: a customer whom the store has erased does not return. The store keeps an erased customer's row, and no
-record overwrites it. A till deletes the records of those who were erased after the backup (`find_erased`).
+record overwrites it. A restore gives such a row to those who were erased after the backup (`privacy.endings`).
+A till also deletes their records (`find_erased`).
 """
 
 from __future__ import annotations

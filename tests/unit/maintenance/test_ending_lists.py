@@ -11,8 +11,9 @@ from store_manager.maintenance.backups import disk_marker, ending_lists
 from store_manager.maintenance.backups.ending_lists import Applied
 from store_manager.maintenance.backups.errors import StorageFailed
 from store_manager.maintenance.backups.storages import Folder
+from store_manager.services.privacy import endings
 from store_manager.services.privacy.endings import ErasedCustomer, VoidedCard
-from store_manager.services.system import backup_records
+from store_manager.services.system import backup_records, ending_signal
 from store_manager.settings import load
 
 ADA, BO, CY = (ErasedCustomer(uuid4()) for _ in range(3))
@@ -99,3 +100,20 @@ def test_without_its_disk_a_shop_keeps_the_list_on_its_machine_and_leaves_the_mo
     disk_marker.expect_disk(str(disk))
     [problem] = ending_lists.update(shop, frozenset({ADA}))
     assert ("is missing" in problem, disk.list_names(), read(shop, disk).endings) == (True, [], {ADA})
+
+
+def test_a_keeper_scans_once_for_each_signal_and_writes_as_soon_as_the_place_is_back(plain, disk, monkeypatch):
+    scans = [frozenset({ADA}), frozenset({ADA, BO})]
+    monkeypatch.setattr(endings, "read_all", lambda: scans.pop(0))
+    monkeypatch.setattr(ending_lists, "RETRY_S", 0)
+    keeper = ending_lists.Keeper()
+
+    def catch_up(signal):
+        monkeypatch.setattr(ending_signal, "read", lambda: signal)
+        keeper.catch_up(plain, disk)
+        return read(plain, disk).endings
+
+    disk.path.rmdir()
+    assert catch_up(first := str(uuid4())) == set()
+    disk.path.mkdir()
+    assert [catch_up(first), catch_up(first), catch_up(str(uuid4()))] == [{ADA}, {ADA}, {ADA, BO}]
