@@ -62,7 +62,7 @@ services:
   # The backups are in a folder of the machine, so `down --volumes` keeps them. Docker creates that folder for root.
   backup:
     extends: *store
-    command: [backup, --every-hours, "${SHOP_BACKUP_HOURS:-1}", --keep, "${SHOP_BACKUP_KEEP:-14}", --thin]
+    command: [backup, --every-hours, "${SHOP_BACKUP_HOURS:-1}", --keep, "${SHOP_BACKUP_KEEP:-14}"]
     restart: unless-stopped
     logging: *logging
     user: root

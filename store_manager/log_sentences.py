@@ -35,6 +35,7 @@ SENTENCES = {
     "expiry_failed": "The removal of old addresses has failed.",
     "expiry_put_off": "The removal of old addresses is put off.",
     "first_key_ignored": "STORE_FIRST_KEY is ignored.",
+    "interim_backup_failed": "The latest work could not be backed up.",
     "journal_sums_failed": "The sums of the accounting journal could not be made.",
     "journal_sums_put_off": "The sums of the accounting journal are put off.",
     "kept_backups_not_shared": "The list of the backups to keep could not be stored in the database.",

@@ -20,6 +20,7 @@ import structlog
 from xdist.scheduler import LoadScopeScheduling
 
 from store_manager.dao import listings as listing_rows
+from store_manager.database import work_notes
 from store_manager.hosting.server.memory import NEW_OBJECTS
 from tests.support.database import java_options, kept_node, keyspaces
 from tests.support.database.cassandra_fixtures import (
@@ -127,6 +128,12 @@ def _no_line_for_each_statement() -> None:
 def _no_merge_by_chance() -> None:
     """One random id in some hundreds also merges its listing, whose statements would upset the tests that count."""
     listing_rows.MERGE_EVERY = 2**128
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _no_notes_by_the_clock() -> None:
+    """A write after a pause also writes a note for the backups, which would upset the tests that count."""
+    work_notes.is_enabled = False
 
 
 @pytest.fixture(autouse=True)

@@ -129,7 +129,7 @@ services:
   backup:
     <<: *store
     restart: unless-stopped
-    command: [backup, --every-hours, "${SHOP_BACKUP_HOURS:-1}", --keep, "${SHOP_BACKUP_KEEP:-14}", --thin]
+    command: [backup, --every-hours, "${SHOP_BACKUP_HOURS:-1}", --keep, "${SHOP_BACKUP_KEEP:-14}"]
     user: root
     environment:
       <<: *settings

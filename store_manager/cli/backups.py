@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-import time
+import threading
 from contextlib import closing
 from datetime import timedelta
+from functools import partial
 from pathlib import Path
 
 import click
 
 from store_manager import logs
 from store_manager.database import connections
+from store_manager.database.patience import Patience
 from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.run import default_backups
 from store_manager.hosting.system import backup_identity, key_handover, node_management, restore_sheet
@@ -26,12 +28,18 @@ from store_manager.utils.progress import showing_rows
 
 @click.command()
 @click.argument("address", metavar="[FILE]", required=False)
-@click.option("--keep", type=click.IntRange(1), help="In a folder, delete all but this many backups afterwards.")
-@click.option("--thin", is_flag=True, help="With --keep N, also keep the first backup of each of the last N days.")
-@click.option("--every-hours", type=click.IntRange(1, 8760), help="Keep running, and back up into a folder this often.")
+@click.option(
+    "--keep",
+    metavar="DAYS",
+    type=click.IntRange(1),
+    help="In a folder, keep one backup a day for this long.",
+)
+@click.option(
+    "--every-hours", type=click.IntRange(1, 8760), help="Keep running: back up this often, and soon after work."
+)
 @click.option("--new-disk", is_flag=True, help="In a shop of `setup`, accept the disk that BACKUP_TO is on now.")
 @signals.exiting()  # so that the partial file is removed
-def backup(address: str | None, keep: int | None, every_hours: int | None, *, thin: bool, new_disk: bool) -> None:
+def backup(address: str | None, keep: int | None, every_hours: int | None, *, new_disk: bool) -> None:
     """Back up a running store into one verified file.
 
     FILE may be a folder or s3://BUCKET/FOLDER, and is BACKUP_TO by default. There, the backup gets a name with the date
@@ -44,11 +52,9 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
     settings = settings if address else default_backups.with_default_of_only_shop(settings)
     if not (address or settings.backup_to):
         raise click.UsageError("Name a FILE, or set BACKUP_TO.")
-    if thin and not keep:
-        raise click.UsageError("--thin needs --keep.")
     if (keep or every_hours) and address and not (storages.is_remote(address) or Path(address).is_dir()):
         raise click.BadParameter("must be an existing folder for --keep and --every-hours", param_hint="FILE")
-    retention = Retention(keep, thin) if keep else None
+    retention = Retention(keep) if keep else None
     target = Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
     target = backup_identity.attach(target, settings)
     if new_disk:
@@ -67,12 +73,13 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
                 _describe(made)
         except StoreError as error:
             click.echo(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error.message}", err=True)
-        time.sleep(CHECK_EVERY_S)
+        schedule.follow_work(threading.Event())
 
 
 def _save(settings: Settings, target: Target) -> saving.Saved:
     try:
         with closing(connections.connect(settings)) as database, showing_rows() as report:
+            database.session.patience = Patience(partial(click.echo, err=True))
             return saving.save(database, target, on_progress=report)
     except DatabaseUnavailable as error:
         if not node_management.is_one_of_three():

@@ -322,17 +322,19 @@ def scan_stock(product_id: UUID) -> Iterator[StockPage]:
 
 
 def _slice_partition(slices: int) -> Iterator[tuple[Query[StockRow], dict[str, UUID], UUID]]:
-    """Yield a statement for each slice of a partition, with its values and its last operation id.
-
-    The slices are about equally large, because the ids are hashes.
-    """
+    """Yield a statement for each slice of a partition, with its values and its last operation id."""
     if slices == 1:
         yield _WHOLE, {}, LAST_OPERATION
         return
     yield _HEAD_SLICE, {}, NO_OPERATION
-    inner = [UUID(int=(number << 128) // slices, version=5) for number in range(1, slices)]
-    for low, high in pairwise([FIRST_OPERATION, *inner, LAST_OPERATION]):
+    for low, high in list_slices(slices):
         yield _SLICE, {"low": low, "high": high}, high
+
+
+def list_slices(slices: int) -> list[tuple[UUID, UUID]]:
+    """Return the bounds that divide the ids of operations into slices of about equal size: the ids are hashes."""
+    inner = [UUID(int=(number << 128) // slices, version=5) for number in range(1, slices)]
+    return list(pairwise([FIRST_OPERATION, *inner, LAST_OPERATION]))
 
 
 def scan_recent_movements(product_id: UUID, *, since: int = 0, until: int) -> Iterator[ScannedMovement]:

@@ -15,14 +15,16 @@ from cassandra.query import SimpleStatement
 from cassandra.util import Date
 
 from store_manager import clocks
-from store_manager.dao.conditional import retry_until_response
-from store_manager.dao.scans import limit_page
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao.conditional import attempts, retry_until_response
 from store_manager.database.statements import BatchPart, Statement, run_batch
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
 from store_manager.models import LargeSalesSum, LocationSum, PromotionList, SalesSum
+from store_manager.models.stocks import HEAD, MOVEMENT, NO_OPERATION, OPERATION
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Iterator
+    from uuid import UUID
 
     from store_manager.database.statements import Rows
     from store_manager.models import StoreModel
@@ -30,6 +32,9 @@ if TYPE_CHECKING:
 
 ROWS_PER_PAGE, LARGE_ROWS_PER_PAGE = 500, 20
 UNPAGED = 0
+FIRST_TOKEN, LAST_TOKEN = -(2**63), 2**63 - 1
+
+_FIRST_ROWS = "PER PARTITION LIMIT 1"
 
 _WITHOUT_TIMES = (columns.BaseContainerColumn, columns.Counter)
 """Cassandra does not tell the write time and the expiry of these."""
@@ -107,8 +112,11 @@ class TableCopier:
 
         Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table.
         """
+        return self._scan_by(self._scan, ())
+
+    def _scan_by(self, scan: Statement, values: tuple[Any, ...]) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         size = LARGE_ROWS_PER_PAGE if self._has_large_rows else ROWS_PER_PAGE
-        page: Rows | None = _read(self._scan, (), limit_page(self._name, size))
+        page: Rows | None = _read(scan, values, scanned_rows.limit_page(self._name, size))
         read_whole = None
         while page is not None:
             for key, rows in groupby(page.current_rows, self._key_of):
@@ -144,13 +152,10 @@ class TableCopier:
 
         Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table.
         """
-        return self._read_pages("PER PARTITION LIMIT 1", (), ROWS_PER_PAGE)
+        return self._read_pages(_FIRST_ROWS, (), ROWS_PER_PAGE)
 
     def _read_pages(self, clause: str, values: tuple[Any, ...], size: int) -> Iterator[RowCopy]:
-        page: Rows | None = _read(Statement(f"{self._scan.cql} {clause}"), values, size)
-        while page is not None:
-            yield from map(self._copy, page.current_rows)
-            page = retry_until_response(page.read_next)
+        return map(self._copy, _read_all(Statement(f"{self._scan.cql} {clause}"), values, size))
 
     def make_insert(self, values: dict[str, Any], written_us: int, ttl_s: int) -> BatchPart:
         """Return the insert of a row, for `write`. The values are in the form of JSON."""
@@ -189,6 +194,66 @@ class TableCopier:
         return RowCopy(values, written_us, now_s + max(ttls) if all(ttls) else None)
 
 
+class StockCopier(TableCopier):
+    """Reads the stocks in ranges, because Cassandra refuses a read that meets too many deleted rows.
+
+    Each sale leaves one in its stock for ten days. A stock has at most as many as its `drained` says.
+    """
+
+    def scan(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
+        """Yield the key and the rows of each stock.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table, first their heads.
+        """
+        heads = Statement(f"SELECT token(product_id) AS place, product_id, drained FROM {self._table} {_FIRST_ROWS}")
+        between = Statement(f"{self._scan.cql} WHERE token(product_id) > ? AND token(product_id) <= ?")
+        done, deleted = FIRST_TOKEN, 0
+        for head in _read_all(heads, (), ROWS_PER_PAGE):
+            deleted += head["drained"] or 0
+            if deleted >= scanned_rows.MAX_DELETED_PER_SLICE:
+                yield from self._scan_by(between, (done, head["place"] - 1))
+                yield (head["product_id"],), self.find((head["product_id"],))
+                done, deleted = head["place"], 0
+        yield from self._scan_by(between, (done, LAST_TOKEN))
+
+    def find(self, key: tuple[Any, ...]) -> list[RowCopy]:
+        """Return the rows of a stock, all of the same version.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partition: `key`, in slices if many operations were deleted from it.
+        """
+        head = next(self.read((*key, HEAD)), None)
+        slices = (head.values.get("drained", 0) if head else 0) // scanned_rows.MAX_DELETED_PER_SLICE + 1
+        return super().find(key) if slices == 1 else self._find_by_names(key, slices)
+
+    def _find_by_names(self, key: tuple[Any, ...], slices: int) -> list[RowCopy]:
+        """Read the head and the operations at once by their keys, which meets no deleted row.
+
+        The slices tell the older keys, and the movements tell the newer ones. A movement never changes.
+        """
+        by_names = Statement(f"{self._find.cql} AND (kind, sequence, operation_id) IN ?")
+        movements = list(self.read((*key, MOVEMENT)))  # newest first
+        operation_ids = set(self._list_operation_ids(key, slices))
+        for _ in attempts():
+            known = movements[0].values["sequence"] if movements else 0
+            movements[:0] = self.read((*key, MOVEMENT), start=known + 1)
+            operation_ids.update(row.values["operation_id"] for row in movements)
+            names = [(HEAD, 0, NO_OPERATION), *((OPERATION, 0, one) for one in operation_ids)]
+            head, *operations = map(self._copy, _read(by_names, (*key, names), UNPAGED))
+            drained = head.values["drained"]
+            present = [row for row in movements if row.values["sequence"] > drained]
+            if head.values["version"] == (present[0].values["sequence"] if present else drained):
+                return [head, *operations, *present]
+        raise Contended(f"The stock {key[0]} kept changing while it was copied. Try again")
+
+    def _list_operation_ids(self, key: tuple[Any, ...], slices: int) -> Iterator[UUID]:
+        in_slice = Statement(
+            f"SELECT operation_id FROM {self._table} WHERE product_id = ? AND kind = {OPERATION} AND sequence = 0 "
+            "AND operation_id > ? AND operation_id <= ?"
+        )
+        for bounds in scanned_rows.list_slices(slices):
+            yield from (row["operation_id"] for row in _read_all(in_slice, (*key, *bounds), ROWS_PER_PAGE))
+
+
 def _is_clustering(column: columns.Column) -> bool:
     return bool(column.primary_key and not column.partition_key)
 
@@ -205,6 +270,13 @@ def _read(statement: Statement, values: tuple[Any, ...], size: int) -> Rows:
     send = partial(get_session().execute, statement, values, level=ConsistencyLevel.LOCAL_QUORUM, fetch_size=size)
     page: Rows = retry_until_response(send)
     return page
+
+
+def _read_all(statement: Statement, values: tuple[Any, ...], size: int) -> Iterator[dict[str, Any]]:
+    page: Rows | None = _read(statement, values, size)
+    while page is not None:
+        yield from page.current_rows
+        page = retry_until_response(page.read_next)
 
 
 def has_rows(table: str) -> bool:

@@ -58,6 +58,8 @@ class StatementContext(NamedTuple):
     """Allows a conditional write to go to a second node: set by `dao.conditional`, which then finds out the outcome."""
     outcome: Outcome | None = None
     """Takes note of each write that was applied, or that got no response."""
+    deferred_tables: set[str] | None = None
+    """Collects written tables in place of their notes: set by `work_notes.deferring`."""
 
 
 _current: ContextVar[StatementContext] = ContextVar("statement_context", default=StatementContext())  # noqa: B039

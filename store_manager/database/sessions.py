@@ -40,11 +40,13 @@ from store_manager.database.policies import MAX_EXTRA_NODES, MAX_RETRIES
 from store_manager.database.replicas import CircuitBreaker
 from store_manager.database.statements import Kind, Rows, is_repeatable, kind_of
 from store_manager.database.stats import StatementResult
+from store_manager.database.work_notes import WorkNotes
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
 
+    from store_manager.database.patience import Patience
     from store_manager.database.probes import Prober
     from store_manager.database.replicas import Replicas, Shortage
     from store_manager.database.statements import Statement
@@ -114,6 +116,9 @@ class PreparingSession:
         self.raw = raw
         self.keyspace = ""
         self.prepared_late: deque[str] = deque(maxlen=100)
+        self.work_notes = WorkNotes(self)
+        self.patience: Patience | None = None
+        """Set by a command that rather waits for a busy node than fails."""
         self._serial_level = serial_consistency
         self._replicas = replicas
         self._prober = prober
@@ -216,7 +221,8 @@ class PreparingSession:
             if cql not in self._prepared:
                 while len(self._prepared) >= MAX_PREPARED:
                     del self._prepared[next(iter(self._prepared))]
-                prepared = self._ask_to_prepare(cql.replace("{keyspace}", self.keyspace))
+                ask = partial(self._ask_to_prepare, cql.replace("{keyspace}", self.keyspace))
+                prepared = self.patience.send(ask, is_repeatable=True, needs_replicas=False) if self.patience else ask()
                 if " IN ?" in cql:  # with pages, Cassandra would read one partition after the other, and not sort them
                     prepared.fetch_size = 0
                 self._prepared[cql] = prepared
@@ -254,6 +260,15 @@ class PreparingSession:
         return OutgoingStatement(query, texts, kind, kind, level or profile_level, resends, may_be_stale)
 
     def _send(self, out: OutgoingStatement, paging_state: bytes | None = None) -> Rows:
+        """Send a statement, after the note of a write, and with the session's patience."""
+        if out.kind is not Kind.READ:
+            self.work_notes.note_statements(out.texts)
+        if self.patience is None:
+            return self._send_now(out, paging_state)
+        may_repeat = out.kind is not Kind.CONDITIONAL and out.query.is_idempotent
+        return self.patience.send(partial(self._send_now, out, paging_state), is_repeatable=may_repeat)
+
+    def _send_now(self, out: OutgoingStatement, paging_state: bytes | None) -> Rows:
         """Send, and send again what a change of the schema has failed, or a read that any one replica may serve."""
         lag_ends_s, unreadable = time.monotonic() + MAX_SCHEMA_LAG_S, None
         if paging_state is not None:

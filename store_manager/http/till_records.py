@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
 import orjson
 from flask import after_this_request, request
 
+from store_manager.database import work_notes
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ResourceState
 from store_manager.services.requests import till_notes
 from store_manager.services.till_records import records
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from flask import Response
 
     from store_manager.models.users import User
@@ -26,9 +29,18 @@ WITH_CUSTOMERS = "customers"
 """The value by which a till promises to delete the record of a customer whom the store erases."""
 
 
-def add_to_response() -> None:
-    """Give the response the member `till_records`. A refusal gets it too: a part of its work may be booked."""
-    after_this_request(partial(_add, till_notes.collect()))
+@contextmanager
+def adding_to_response() -> Iterator[None]:
+    """Give the response the member `till_records`. A refusal gets it too: a part of its work may be booked.
+
+    The till brings back what it gets a record of, so only its other work asks for a backup.
+    """
+    notes = till_notes.collect()
+    after_this_request(partial(_add, notes))
+    with work_notes.deferring() as written:
+        yield
+    if not notes:
+        work_notes.note(written)
 
 
 def note_customer(user: User) -> None:

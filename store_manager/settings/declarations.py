@@ -256,11 +256,14 @@ class Settings:
         unit="h",
     )
     backup_keep: int = _declare(
-        30, "How many are kept. One backup a day is also kept, for that many days", between(1, 10_000, int)
+        30,
+        "Days for which the first backup of a day is kept; the others are kept for 30 hours",
+        between(1, 10_000, int),
     )
     backup_increments: str = _declare(
         "auto",
-        "Whether dated backups are increments on top of a full one; `auto`: once a full one takes over five minutes",
+        "Whether those backups are increments on top of a full one; `auto`: once a full one takes over five minutes; "
+        "`never` also makes none between them",
         one_of("auto", "always", "never"),
     )
     backup_full_every_days: int = _declare(

@@ -15,7 +15,7 @@ spec:
         spec:
           containers:
             - name: store
-              args: [backup, --keep, $(BACKUP_KEEP), --thin]
+              args: [backup, --keep, $(BACKUP_KEEP)]
               envFrom:
                 - configMapRef: { name: store-manager-backup-defaults }
                 - configMapRef: { name: store-manager }

@@ -23,7 +23,7 @@ from store_manager.maintenance.backups.targets import Target
 from store_manager.models import MODELS
 from store_manager.schema import comparisons, conversion, migrations, own_tables
 from store_manager.schema.runner import SyncOptions
-from store_manager.services.system import alarms, backup_records, upgrades
+from store_manager.services.system import alarms, backup_keys, backup_records, upgrades
 from store_manager.utils import journald
 from store_manager.utils.progress import showing_rows
 
@@ -34,8 +34,8 @@ if TYPE_CHECKING:
     from store_manager.hosting.run.deployments import Deployment
     from store_manager.settings import Settings
 
-BEFORE_UPGRADES = Retention(5, thins=True)
-"""The first of a day stays, so an upgrade that fails again and again does not push out the untouched data."""
+BEFORE_UPGRADES = Retention(5, recent=timedelta(hours=1))
+"""An upgrade that fails again and again does not fill the disk. The first backup of its day has the untouched data."""
 
 STOP_TIMEOUT_S = 5.0
 
@@ -51,7 +51,7 @@ def find_target(settings: Settings) -> Target | None:
     """Return where the scheduled backups go, if anywhere. Raises `SettingError`."""
     if not settings.backup_to:
         return None
-    target = Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
+    target = Target.at(settings.backup_to, settings, Retention(settings.backup_keep), is_folder=True)
     return backup_identity.attach(target, settings)
 
 
@@ -90,7 +90,7 @@ def _save_here(database: Database, settings: Settings) -> str:
 
 @contextmanager
 def scheduled(deployment: Deployment, settings: Settings, target: Target | None) -> Iterator[None]:
-    """Back up into the target every BACKUP_EVERY_HOURS, while the store runs."""
+    """Back up into the target every BACKUP_EVERY_HOURS and soon after work, while the store runs."""
     if target is None:
         alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED", "BACKUP_DAMAGED", marks.ALARM)
         yield
@@ -121,7 +121,7 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
             _share_new_generation(settings)
             with suppress(_StoreEnds):
                 if deployment.shares_backups() and _is_left_to_others(schedule):
-                    alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED", marks.ALARM)
+                    alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED", marks.ALARM, backup_keys.ALARM)
                 elif (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(
                     end_if_stopping
                 ):
@@ -136,7 +136,7 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
             elif (failures := failures + 1) >= MAX_FAILURES:
                 alarms.begin(settings, "BACKUP_FAILED", str(error))
                 alarms.end(settings, "BACKUP_DISK_MISSING")
-        stopping.wait(CHECK_EVERY_S)
+        schedule.follow_work(stopping)
 
 
 def _tell_success(trouble: journald.Trouble) -> None:

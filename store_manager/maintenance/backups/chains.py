@@ -51,7 +51,8 @@ def begin(database: Database, target: Target, name: str, since_us: int, margin: 
         complete_until=until - margin,
         complete_until_us=since_us - (now - until) // timedelta(microseconds=1),
     )
-    intent_rows.note_intent(Scope.BACKUP, intent_rows.NOTHING, chain.complete_until, UUID(int=0))
+    if not dated_backups.interim_number_of(name):  # the intent of the regular backup below it is older
+        intent_rows.note_intent(Scope.BACKUP, intent_rows.NOTHING, chain.complete_until, UUID(int=0))
     return chain
 
 
@@ -73,14 +74,21 @@ def find_last(database: Database, target: Target, existing: list[str]) -> Backup
 
 def find_base(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
     """Return the backup that an increment can build on, or None if a full one is due. `existing` is newest first."""
+    last = find_continuable(database, target, existing)
+    if last is None or (target.increments == "auto" and backup_records.find_duration() <= SLOW_FULL_BACKUP):
+        return None
+    full = dated_backups.list_chain(last.last_file, existing)[0]
+    return last if clocks.now() < dated_backups.time_of(full) + target.full_interval else None
+
+
+def find_continuable(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
+    """Return the newest of the `existing` backups, if the intents tell all that has changed since."""
     last = find_last(database, target, existing)
     if last is None or not last.files_digest or last.basis != _read_basis(database, target):
         return None
-    if target.increments == "auto" and backup_records.find_duration() <= SLOW_FULL_BACKUP:
-        return None
-    chain, now = dated_backups.list_chain(last.last_file, existing), clocks.now()
+    chain = dated_backups.list_chain(last.last_file, existing)
     is_whole = list(map(dated_backups.number_of, chain)) == list(range(dated_backups.number_of(last.last_file) + 1))
-    if not is_whole or now < last.began_at or dated_backups.time_of(chain[0]) + target.full_interval <= now:
+    if not is_whole or clocks.now() < last.began_at:
         return None
     return None if backup_records.was_repaired_since(last.complete_until) or _has_gap(last) else last
 

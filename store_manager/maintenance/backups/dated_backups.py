@@ -4,13 +4,17 @@ Only a name of exactly this form counts. So no other file is ever deleted.
 
 A backup that is dated before the last one begins a new *era*, because the clock went back. Backups are ordered by
 their generation (ADR 054) and their era first, so the newest is the one that was really made last.
+
+An *interim* increment follows work between two regular backups. `increment-0003.0007` is the seventh on top of the
+regular increment 3. No regular backup builds on one, so the chains stay short.
 """
 
 from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
+from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
@@ -18,7 +22,6 @@ from store_manager.utils import clock_records
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-    from datetime import timedelta
 
 GENERATION = r"\d{8}T\d{6}\.\d{6}"
 """The pattern of a generation's id."""
@@ -27,10 +30,14 @@ _DATED = "%Y-%m-%dT%H%M%SZ"
 _NAME = re.compile(
     r"(?P<keyspace>\w+)-(?P<time>(?P<day>\d{4}-\d\d-\d\d)T\d{6}Z)"
     rf"(\.generation-(?P<generation>{GENERATION}))?(\.era-(?P<era>\d+))?"
-    r"\.(backup|increment-(?P<number>\d{4,})-of-(?P<full>\d{4}-\d\d-\d\dT\d{6}Z))(\.age)?",
+    r"\.(backup|increment-(?P<number>\d{4,})(\.(?P<interim>\d{4,}))?"
+    r"-of-(?P<full>\d{4}-\d\d-\d\dT\d{6}Z))(\.age)?",
     re.ASCII,
 )
 """The name of an increment has its number and the time of its full backup, so thinning needs no secret key."""
+
+MAX_COUNTED_PAUSE = timedelta(days=1)
+INTERIMS_KEPT = timedelta(hours=2)
 
 
 class Era(NamedTuple):
@@ -42,26 +49,57 @@ class Era(NamedTuple):
 
 @dataclass(frozen=True)
 class Retention:
-    """Keeps the newest `count` backups. With `thins`, it also keeps the first backup of the last `count` days.
+    """Says until which age a backup is kept. It also stays while a kept increment needs it.
 
-    Only days with a backup count, so a shop that was closed for long, or a wrong clock, deletes no more than usual.
-    A backup also stays while a kept increment needs it.
+    | backup | is kept for |
+    |---|---|
+    | the first of a day | `days` |
+    | any other regular one, and the last one before the newest | `recent` |
+    | an interim increment | `INTERIMS_KEPT` |
+
+    Its age is the time until the newest backup, in which a pause between two backups counts as a day at most. So a shop
+    that was closed for long, or a wrong clock, deletes no more than a day does.
     """
 
-    count: int
-    thins: bool = False
+    days: int
+    recent: timedelta = timedelta(hours=30)
 
     def choose_expired(self, newest: str, earlier: list[str]) -> list[str]:
         """Return the `earlier` backups, given newest first, that can go now that `newest` is verified.
 
         None is deleted while a clock error is suspected, or by the first backup of an era or a generation.
         """
-        if clock_records.find_suspected_error() or (earlier and _era_of(newest) > _era_of(earlier[0])):
+        if clock_records.find_suspected_error() or not earlier or _era_of(newest) > _era_of(earlier[0]):
             return []
-        first_of_day = {(_era_of(name), _parse(name)["day"]): name for name in (newest, *earlier)} if self.thins else {}
-        daily = {first_of_day[day] for day in sorted(first_of_day)[-self.count :]}
-        needed = {_chain_of(name): name for name in sorted({newest, *earlier[: self.count - 1], *daily})}
-        return [name for name in earlier[self.count - 1 :] if name > needed.get(_chain_of(name), "")]
+        regular = [name for name in (newest, *earlier) if not interim_number_of(name)]
+        first_of_day = {(_era_of(name), _parse(name)["day"]): name for name in regular}
+        kept_for = {name: INTERIMS_KEPT for name in earlier if _era_of(name) == _era_of(newest)}
+        kept_for |= dict.fromkeys([*regular, earlier[0]], self.recent)
+        kept_for |= dict.fromkeys(first_of_day.values(), max(timedelta(self.days), self.recent))
+        ages = _measure_ages(newest, earlier)
+        kept = [newest, *(name for name in earlier if ages[name] < kept_for.get(name, self.recent))]
+        return _leave_out_needed(earlier, kept)
+
+
+def _measure_ages(newest: str, earlier: list[str]) -> dict[str, timedelta]:
+    ages, age = {}, timedelta(0)
+    for later, name in pairwise([newest, *earlier]):
+        age += min(max(time_of(later) - time_of(name), timedelta(0)), MAX_COUNTED_PAUSE)
+        ages[name] = age
+    return ages
+
+
+def _leave_out_needed(backups: list[str], kept: list[str]) -> list[str]:
+    """Return the backups that are neither kept nor below a kept one."""
+    last_regular = {_chain_of(name): number_of(name) for name in sorted(kept, key=number_of)}
+    last_interim = {_base_of(name): interim_number_of(name) for name in sorted(kept, key=interim_number_of)}
+
+    def is_needed(name: str) -> bool:
+        if interim_number_of(name):
+            return interim_number_of(name) <= last_interim.get(_base_of(name), 0)
+        return number_of(name) <= last_regular.get(_chain_of(name), -1)
+
+    return [name for name in backups if not is_needed(name)]
 
 
 def name_of(keyspace: str, began_at: datetime, existing: Iterable[str] = (), generation: str = "") -> str:
@@ -95,6 +133,12 @@ def rank_of(name: str) -> tuple[Era, str]:
     return _era_of(name), name
 
 
+def name_interim(previous: str, began_at: datetime, number: int) -> str:
+    """Return the name of an unencrypted interim increment that follows a backup."""
+    position_in_chain = f"{number_of(previous):04}.{number:04}-of-{_full_time_of(previous)}"
+    return f"{_stem_of(keyspace_of(previous), began_at, _era_of(previous))}.increment-{position_in_chain}"
+
+
 def name_after(previous: str, began_at: datetime) -> str:
     """Return the name of the unencrypted increment that follows a backup."""
     position_in_chain = f"{number_of(previous) + 1:04}-of-{_full_time_of(previous)}"
@@ -102,8 +146,28 @@ def name_after(previous: str, began_at: datetime) -> str:
 
 
 def number_of(name: str) -> int:
-    """Return the number of an increment in its chain, and 0 for any other file."""
+    """Return the number of a regular increment in its chain, or of the one below an interim increment. Else 0."""
     return int(_parse(name).get("number") or 0)
+
+
+def interim_number_of(name: str) -> int:
+    """Return the number of an interim increment, and 0 for any other file."""
+    return int(_parse(name).get("interim") or 0)
+
+
+def is_increment(name: str) -> bool:
+    """Tell whether this is the name of a regular or an interim increment."""
+    return bool(_parse(name).get("full"))
+
+
+def list_interims(regular: str, names: Iterable[str]) -> list[str]:
+    """Return the interim increments on top of a regular backup among these files, by their numbers."""
+    interims = filter(interim_number_of, select_all(names, keyspace_of(regular)))
+    return sorted((name for name in interims if _base_of(name) == _base_of(regular)), key=interim_number_of)
+
+
+def _base_of(name: str) -> tuple[tuple[Era, str], int]:
+    return _chain_of(name), number_of(name)
 
 
 def keyspace_of(name: str) -> str:
@@ -130,7 +194,12 @@ def _full_time_of(name: str) -> str:
 
 
 def select(names: Iterable[str], keyspace: str) -> list[str]:
-    """Return the backups of a keyspace among these files, newest first."""
+    """Return the regular backups of a keyspace among these files, newest first."""
+    return [name for name in select_all(names, keyspace) if not interim_number_of(name)]
+
+
+def select_all(names: Iterable[str], keyspace: str) -> list[str]:
+    """Return the regular and the interim backups of a keyspace among these files, newest first."""
     return sorted((name for name in names if _parse(name).get("keyspace") == keyspace), key=rank_of, reverse=True)
 
 

@@ -38,13 +38,13 @@ def fetch(
     with ExitStack() as stack:
         try:
             backup = stack.enter_context(open_backup(name))
-            if dated_backups.number_of(name) or files.is_increment(backup.file):
+            if dated_backups.is_increment(name) or files.is_increment(backup.file):
                 merged = stack.enter_context(files.open_scratch())
                 merging.merge(storage, name, backup, open_backup, merged)
                 backup = files.OpenBackup(backup.address, merged)
         except BackupInvalid as error:
             lacks_key = isinstance(error, SecretKeyUnusable) and not read_keys.cache_info().currsize
-            if lacks_key or not dated_backups.number_of(name):
+            if lacks_key or not dated_backups.is_increment(name):
                 raise
             raise BackupInvalid(
                 f"{error.message}. {merging.describe_last_state(storage, name, open_backup)}"
@@ -55,7 +55,7 @@ def fetch(
 def _find_later_increment(storage: storages.Storage, name: str) -> str:
     with suppress(StorageFailed):  # a key may read a file, and not list its folder
         if keyspace := dated_backups.keyspace_of(name):
-            chain = dated_backups.list_chain(name, dated_backups.select(storage.list_names(), keyspace))
+            chain = dated_backups.list_chain(name, dated_backups.select_all(storage.list_names(), keyspace))
             return storage.address_of(chain[-1]) if chain and chain[-1] > name else ""
     return ""
 
@@ -77,9 +77,9 @@ def _find_newest(storage: storages.Storage, keyspace: str, choose: Chooser | Non
     if not keyspaces:
         raise BackupInvalid(f"{storage} has no dated backup. Check the address, or name a file")
     if keyspace not in keyspaces and len(keyspaces) > 1:
-        newest = (storage.address_of(dated_backups.select(names, one)[0]) for one in keyspaces)
+        newest = (storage.address_of(dated_backups.select_all(names, one)[0]) for one in keyspaces)
         raise BackupInvalid(f"{storage} has backups of several keyspaces. Name one: {', '.join(newest)}")
-    backups = dated_backups.select(names, keyspace if keyspace in keyspaces else keyspaces[0])
+    backups = dated_backups.select_all(names, keyspace if keyspace in keyspaces else keyspaces[0])
     generation = marks.read_generation(storage, names, backups[0])
     last = [next(own) for _, own in groupby(backups, dated_backups.generation_of)]
     rivals = [backups[0], *(name for name in last if not generation.includes(name))]

@@ -76,7 +76,7 @@ def begin(keyspace: str, names: list[str], after: Iterable[str] = ()) -> None:
     """Begin a generation above those among a storage's files, and `after` these times. Raises `StorageFailed`."""
     newest = Generation().find_newer(names, keyspace)
     generation_id = _choose_id(newest, machine_files.RESTORED_AT.find() or "", *after)
-    backups = dated_backups.select([*names, *find_unrecorded().forks], keyspace)
+    backups = dated_backups.select_all([*names, *find_unrecorded().forks], keyspace)
     last = {generation_of(name): name for name in reversed(backups)}
     _write_note(machine_files.NEW_GENERATION, str(Generation(generation_id, tuple(last.values()))))
     announce(generation_id)
@@ -117,7 +117,7 @@ def record(keyspace: str) -> Generation:
         # The store knows its last backup even if the storage could not be read.
         last_file = Path(backup_records.find_file_and_failure()[0] or "").name
         by_time = dated_backups.name_of(keyspace, backup_records.find_time() or clocks.now(), (), present.id)
-        fork = dated_backups.select(present.select_own([*begun.forks, last_file, by_time]), keyspace)[0]
+        fork = dated_backups.select_all(present.select_own([*begun.forks, last_file, by_time]), keyspace)[0]
         present = Generation(begun.id if begun.id > present.id else _choose_id(present.id), (*present.forks, fork))
         metadata_rows.record(ENTRY, str(present))
     announce(present.id)

@@ -38,10 +38,13 @@ LATE_REPEAT = timedelta(days=1)
 class IncrementChanges:
     """The changes of one increment."""
 
-    def __init__(self, copier: TableCopier, base: BackupChain) -> None:
+    def __init__(self, copier: TableCopier, base: BackupChain, max_delay: timedelta | None = None) -> None:
+        """With `max_delay`, it does not look for rows that were added longer than that after their time."""
         self._copier, self._base = copier, base
         self._start = listing_rows.time_of(base.complete_until)
-        self._start_of_stocks = listing_rows.time_of(base.complete_until - LATE_REPEAT)
+        self._start_of_stocks = listing_rows.time_of(base.complete_until - (max_delay or LATE_REPEAT))
+        oldest = base.complete_until - max_delay if max_delay else clocks.now() - timedelta(days=KEPT_DAYS)
+        self._start_of_rare = listing_rows.time_of(oldest)
         self._names: set[str | None] = {callers.SERVICE.name, callers.LOCKED_TILL}
         self._starts: dict[tuple[Any, ...], str | None] = {}
         """What is to be read: a partition from a position on, or a single row."""
@@ -74,10 +77,9 @@ class IncrementChanges:
         """Yield the new rows, by partition."""
         self._names |= {*(one.name for one in keys.list_all()), *(one.name for one in staff.list_all())}
         until = listing_rows.time_of(clocks.now() + timedelta(hours=1))
-        oldest = listing_rows.time_of(clocks.now() - timedelta(days=KEPT_DAYS))
         of_orders = {scope for name in self._names for scope in change_log.scopes_of(ORDER, name)}
         rare = {*KINDS, records.SCOPE} - {ORDER, STOCK}
-        for scopes, start in ((of_orders, self._start), ({STOCK}, self._start_of_stocks), (rare, oldest)):
+        for scopes, start in ((of_orders, self._start), ({STOCK}, self._start_of_stocks), (rare, self._start_of_rare)):
             for partition in change_rows.list_partitions(sorted(scopes), after=start, before=until):
                 rows = self._read_new(partition, start)
                 for one in (row.values for row in rows if "kind" in row.values):

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import defaultdict
 from functools import partial
 from itertools import chain, product
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import intents as intent_rows
@@ -45,7 +45,7 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
-    from datetime import datetime
+    from datetime import datetime, timedelta
     from uuid import UUID
 
     from store_manager.dao.table_copies import RowCopy
@@ -74,6 +74,8 @@ class FullBackupNeeded(Exception):
 class IncrementCopy(StoreCopy):
     """One increment in progress, on top of the backup `base`."""
 
+    max_delay_of_changes: ClassVar[timedelta | None] = None
+
     def __init__(
         self,
         copiers: dict[str, TableCopier],
@@ -91,7 +93,7 @@ class IncrementCopy(StoreCopy):
         self._first_shifts = dict(base.open_shifts)
         self._keys: defaultdict[str, set[tuple[Any, ...]]] = defaultdict(set)
         self._late_bookings: set[str] = set()
-        self._changes = incremental_changes.IncrementChanges(copiers["changes"], base)
+        self._changes = incremental_changes.IncrementChanges(copiers["changes"], base, self.max_delay_of_changes)
         self._sold_at: set[datetime] = set()
         self._booked_at: set[datetime] = set()
 
@@ -145,12 +147,14 @@ class IncrementCopy(StoreCopy):
         for one in self._list_intents(Scope.STOCK):
             self._plan_stocks_at([one["key"]], [one.get("location", MAIN)])
         created = [one["key"] for one in self._list_intents(Scope.PRODUCT) if one.get("version") == feed.DRAFT_VERSION]
+        self._plan_stocks_at([*created, *self._list_drafts()], [MAIN])
+
+    def _list_drafts(self) -> Iterator[UUID]:
+        """Yield the products whose creation has not ended, or was refused. They have no intent."""
         for key, (row,) in TableCopier(Product, {"product_id", "state"}, is_owned=False).scan():
-            if (state := row.values.get("state")) == ResourceState.DRAFT or (
-                state == ResourceState.REFUSED and self._is_new(row)
-            ):
-                created.append(key[0])
-        self._plan_stocks_at(created, [MAIN])
+            state = row.values.get("state")
+            if state == ResourceState.DRAFT or (state == ResourceState.REFUSED and self._is_new(row)):
+                yield key[0]
 
     def _plan_by_write_time(self, model: type[StoreModel], key: str, column: str) -> None:
         """Name the changed partitions of a table in which every change writes this static column."""

@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import partial
 from typing import IO, TYPE_CHECKING, Any
 
-from store_manager.maintenance.backups import dated_backups, files, incremental_copy, marks, tables
+from store_manager.maintenance.backups import dated_backups, files, incremental_copy, interim_copy, marks, tables
 from store_manager.maintenance.backups.errors import BackupInvalid, SecretKeyUnusable
 
 if TYPE_CHECKING:
@@ -25,9 +25,8 @@ class _NewerBackups:
         self._kept_tables: set[str] | None = None
         self._partitions: set[str] = set()
         self._rows: set[str] = set()
-        self._key_names = {
-            name: one.key_names for name, one in tables.list_copiers().items() if name in incremental_copy.ADDED
-        }
+        added = {*incremental_copy.ADDED, interim_copy.LOW_STOCK}
+        self._key_names = {name: one.key_names for name, one in tables.list_copiers().items() if name in added}
 
     def add(self, writer: files.Writer, backup: files.OpenBackup, manifest: files.Manifest) -> None:
         writer.add_from(backup, manifest, partial(self._choose, remembers=bool(manifest.previous)))
@@ -39,6 +38,8 @@ class _NewerBackups:
         is_whole_in_newer = self._kept_tables is not None and table not in self._kept_tables
         if is_whole_in_newer or f"{table} {key}" in self._partitions:
             return []
+        if column := interim_copy.OWNER_COLUMNS.get(table):
+            return [row for row in rows if not self._has_replaced(row[0].get(column))]
         if table not in self._key_names:
             return rows
         # A row that is inserted twice with the same write time has each item of its lists twice.
@@ -46,6 +47,10 @@ class _NewerBackups:
         chosen = [row for name, row in named.items() if name not in self._rows]
         self._rows.update(named if remembers else ())
         return chosen
+
+    def _has_replaced(self, resource_id: str | None) -> bool:
+        """Tell whether a newer backup has this product or customer, and so all of its index rows and claims."""
+        return any(f"{table} {resource_id}" in self._partitions for table in interim_copy.RESOURCES)
 
 
 def merge(storage: Storage, name: str, newest: files.OpenBackup, open_backup: Opener, merged: IO[bytes]) -> None:
@@ -72,21 +77,23 @@ def describe_last_state(storage: Storage, name: str, open_backup: Opener) -> str
     """Say which is the newest backup before this one that can be restored."""
     names = storage.list_names()
     generation = marks.read_generation(storage, names, name)
-    names = list(filter(generation.includes, dated_backups.select(names, dated_backups.keyspace_of(name))))
+    names = list(filter(generation.includes, dated_backups.select_all(names, dated_backups.keyspace_of(name))))
     names = [one for one in names if dated_backups.rank_of(one) < dated_backups.rank_of(name)]
     lacks_key = False
-    for full in (one for one in names if not dated_backups.number_of(one)):
-        last, began_at = "", ""
+    for full in (one for one in names if not dated_backups.is_increment(one)):
+        sound = {"": ""}  # when each backup that can be restored began
         for one in dated_backups.list_chain(full, names):
             try:
                 with open_backup(one) as backup:
                     manifest = files.verify(backup)
             except BackupInvalid as error:
                 lacks_key |= isinstance(error, SecretKeyUnusable)
+                if dated_backups.interim_number_of(one):
+                    continue
                 break
-            if (manifest.previous, manifest.previous_began_at) != (last, began_at):
-                break
-            last, began_at = one, manifest.began_at
+            if sound.get(manifest.previous) == manifest.previous_began_at:
+                sound[one] = manifest.began_at
+        last, began_at = sound.popitem()
         if last:
             when = began_at[:19].replace("T", " ")
             return f"The last state that can be restored is that of {when} UTC: name {storage.address_of(last)}"

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks, machine_files
 from store_manager.dao import backup_chains as backup_chain_rows
+from store_manager.database import work_notes
 from store_manager.maintenance.backups import (
     chains,
     dated_backups,
@@ -45,6 +46,7 @@ MARGIN_S = 30.0
 """How much earlier than its commit a write may be dated, by its duration and by the clocks of the nodes."""
 
 TIMEOUT_S = 10.0
+BUSY_NODE_S = 30.0
 
 DAMAGE_SHOWN = timedelta(days=3)
 """How long a disk stays suspect after it has damaged a backup."""
@@ -77,11 +79,19 @@ class _Earlier:
 
 
 def with_long_timeouts(settings: Settings) -> Settings:
-    """Return the settings with timeouts for whole pages and batches."""
+    """Return the settings with timeouts for whole pages and batches, and for a busy node.
+
+    With a server's timeouts, a node that misses a heartbeat or three probes counts as lost. Each statement then gets
+    only the short timeout of a shortage, in which a busy node never reads a page.
+    """
     return replace(
         settings,
         cassandra_read_timeout_s=max(settings.cassandra_read_timeout_s, TIMEOUT_S),
         cassandra_write_timeout_s=max(settings.cassandra_write_timeout_s, TIMEOUT_S),
+        cassandra_shortage_timeout_s=max(settings.cassandra_shortage_timeout_s, TIMEOUT_S),
+        cassandra_probe_timeout_s=max(settings.cassandra_probe_timeout_s, TIMEOUT_S),
+        cassandra_connect_timeout_s=max(settings.cassandra_connect_timeout_s, BUSY_NODE_S),
+        cassandra_heartbeat_s=max(settings.cassandra_heartbeat_s, BUSY_NODE_S),
     )
 
 
@@ -90,6 +100,7 @@ def is_possible(database: Database) -> bool:
     return tables.list_present(database).keys() >= {"orders", "store_facts"}
 
 
+@work_notes.deferring()  # its own records ask for no further backup
 def save(database: Database, target: Target | Path, *, on_progress: Callable[[str, int], object]) -> Saved:
     """Back up the store. Older backups are deleted only after the new one was read back from its storage."""
     if isinstance(target, Path):
@@ -211,7 +222,7 @@ def _save(
     if not target.name:
         marks.mark_generation(target.storage, target.storage.list_names(), keyspace, generation)
 
-    since_us = _find_earliest_write_time_us(database)
+    since_us = find_earliest_write_time_us(database)
     chain = chains.begin(database, target, name, since_us, timedelta(seconds=MARGIN_S))
     with ExitStack() as around_storing, writing(target, name, manifest) as writer:
         arguments = tables.list_copiers(tables.list_present(database)), writer, since_us, on_progress
@@ -238,7 +249,7 @@ def _save(
         _record_chain(target, chain, base, duration)
     if not target.name:
         unverified_files.delete_abandoned(target, earlier.unverified)
-        _delete_old(target, keyspace, name, earlier.verified)
+        _delete_old(target, generation, name, earlier.verified)
     return Saved(address, manifest, writer.size_bytes, list_unsaved(database))
 
 
@@ -249,7 +260,7 @@ def _choose_file_name(target: Target, dated_name: str) -> str:
     return dated_name + encryption.SUFFIX if target.recipients else dated_name
 
 
-def _find_earliest_write_time_us(database: Database) -> int:
+def find_earliest_write_time_us(database: Database) -> int:
     """Return the earliest write time that a write from now on may get: by the slowest node's clock, less the margin."""
     skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
     return int((clocks.system_time().timestamp() + skew_s - MARGIN_S) * 1_000_000)
@@ -294,7 +305,7 @@ def _list_earlier(target: Target, keyspace: str, generation: Generation) -> _Ear
     backups = dated_backups.select(target.storage.list_names(), keyspace)
     unverified = unverified_files.find(target, generation.select_own(backups))
     others = [name for name in backups if name not in unverified]
-    if others and target.retention and target.retention.thins and target.is_recorded:
+    if others and target.retention and target.retention.days and target.is_recorded:
         _require_own(target.storage, generation.select_own(others))
     return _Earlier(list(filter(generation.includes, backups)), unverified)
 
@@ -334,12 +345,14 @@ def writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[fil
         target.storage.put(name, encrypted)
 
 
-def _delete_old(target: Target, keyspace: str, newest: str, existing: list[str]) -> None:
+def _delete_old(target: Target, generation: Generation, newest: str, existing: list[str]) -> None:
     """Delete abandoned files and expired backups, but none that a kept backup or one of another generation needs."""
-    earlier = [name for name in existing if name != newest]
+    keyspace = dated_backups.keyspace_of(newest)
+    names = target.storage.list_names() if target.retention else []
+    backups = dated_backups.select_all(names, keyspace)
+    interims = filter(generation.includes, filter(dated_backups.interim_number_of, backups))
+    earlier = dated_backups.select_all({*existing, *interims} - {newest}, keyspace)
     expired = target.retention.choose_expired(newest, earlier) if target.retention and kept_backups.are_known() else []
-    names = target.storage.list_names() if expired else []
-    backups = dated_backups.select(names, keyspace)
     beside = set(backups) - {newest, *earlier}
     for kept in (kept_backups.list_names() | marks.list_kept(names) | beside).intersection(backups):
         chain = dated_backups.list_chain(kept, expired)

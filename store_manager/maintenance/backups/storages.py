@@ -274,7 +274,7 @@ def locate(address: str, settings: Settings) -> tuple[Storage, str | None]:
     """Return the storage of an address, and the file's name if the address names a file."""
     if is_remote(address):
         folder, _, name = address.rpartition("/")
-        is_file = (name.endswith((".backup", ".age")) or dated_backups.number_of(name) > 0) and not folder.endswith("/")
+        is_file = (name.endswith((".backup", ".age")) or dated_backups.is_increment(name)) and not folder.endswith("/")
         return (Bucket(folder, settings), name) if is_file else (Bucket(address, settings), None)
     path = Path(address).expanduser()
     return (Folder(path), None) if path.is_dir() or address.endswith("/") else (Folder(path.parent), path.name)

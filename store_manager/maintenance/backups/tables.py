@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao.table_copies import TableCopier
+from store_manager.dao.table_copies import StockCopier, TableCopier
 from store_manager.models import MODELS, BackupChain, Lease, PlannedChange, Repair, Valuation
 from store_manager.schema.own_tables import SchemaMigration
 from store_manager.schema.packaged import PACKAGED, RETIRED_TABLES
@@ -41,7 +41,9 @@ def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableC
     models: tuple[type[StoreModel], ...] = (*(model for model in MODELS if model not in LEFT_OUT), SchemaMigration)
     owned = {model.table_name() for model in models if model.__written_by__}
     return {
-        table.name: TableCopier(table.model, names, is_owned=table.model.table_name() in owned)
+        table.name: (StockCopier if table.name == "stocks" else TableCopier)(
+            table.model, names, is_owned=table.model.table_name() in owned
+        )
         for table in declared_tables(models)
         if (names := set(table.shape) if present is None else present.get(table.name))
     }

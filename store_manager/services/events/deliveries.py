@@ -22,6 +22,7 @@ from store_manager import clocks
 from store_manager.dao import commits, conditional
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import webhooks as webhook_rows
+from store_manager.database import work_notes
 from store_manager.errors import StoreError
 from store_manager.models.claims import ResourceState
 from store_manager.models.consignments import ConsignmentRow
@@ -215,7 +216,8 @@ def _record_failure(row: Webhook, failure: http_sender.Failure, **values: str) -
 
 def _run_logged(work: Callable[[Webhook], None], row: Webhook) -> None:
     try:
-        work(row)
+        with work_notes.deferring():  # how far a webhook has got is worth no backup
+            work(row)
     except StoreError as error:
         log.warning("webhooks_put_off", webhook_id=str(row.webhook_id), reason=error.message)
     except Exception:

@@ -30,7 +30,7 @@ from store_manager.dao import intents as intent_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.dao.caches import StoreCache
-from store_manager.database import context
+from store_manager.database import context, work_notes
 from store_manager.database.stats import StatementStats
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.models.events import STOCK
@@ -189,7 +189,8 @@ class GroupCommits:
                 end_s = max(started_s + MIN_BATCH_TIMEOUT_S, *(queued.end_s for queued in batch))
                 if end_s == math.inf:  # a caller without a deadline
                     end_s = started_s + conditional.MAX_RETRY_S
-                head = self._write_batch(stock_id, batch, head, end_s)
+                with work_notes.deferring():  # each caller notes its own change
+                    head = self._write_batch(stock_id, batch, head, end_s)
                 if pause_s := self._backoff.choose_pause_s(stock_id):
                     time.sleep(pause_s)
                 elif len(batch) > 1 or self._queues.get(stock_id):
@@ -291,6 +292,7 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
         raise OutcomeUnknown("The database did not respond in time; the stock may have been changed.") from None
     if completed.movement is not None:  # a thread of the pool has sent the statement, outside the request's context
         context.note_change()
+        work_notes.note({"stocks"})
     return completed
 
 

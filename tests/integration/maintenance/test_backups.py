@@ -676,7 +676,7 @@ def test_only_the_oldest_backups_of_the_keyspace_are_deleted(database, restored,
     others = ["notes.txt", "other-2020-01-01T000000Z.backup"]
     for name in dated + others:
         (tmp_path / name).touch()
-    saved = saving.save(database, Target.at(str(tmp_path), restored.target, Retention(2)), on_progress=quiet)
+    saved = saving.save(database, Target.at(str(tmp_path), restored.target, Retention(0)), on_progress=quiet)
     left = {one.name for one in tmp_path.iterdir() if not one.match("erased-*.txt")}
     assert left == {saved.address.rpartition("/")[2], dated[-1], *others}
 

@@ -39,10 +39,12 @@ def shop(database, settings, tmp_path, monkeypatch, travel):
     target = scheduled_backups.find_target(own)
     shops.new_product()
 
-    def save(keep=9, **changed):
+    def save(*, keeps_others=True, **changed):
         travel.by(seconds=2)
         advance_feed()
-        chosen = replace(target, retention=dated_backups.Retention(keep), **changed)
+        chosen = replace(
+            target, retention=None if keeps_others else dated_backups.Retention(0, timedelta(0)), **changed
+        )
         return Path(saving.save(database, chosen, on_progress=Mock()).address)
 
     def fetch():
@@ -69,9 +71,9 @@ def test_a_new_generation_backs_up_at_once_and_its_ancestors_expire_later(shop):
     second = Path(shop.check().address)
     assert (shop.fetch(), shop.check(), shop.alarms()) == (second, None, [])
     shop.begin()
-    third = shop.save(keep=1)
+    third = shop.save(keeps_others=False)
     assert (shop.fetch(), first.exists()) == (third, True)
-    last = shop.save(keep=1)
+    last = shop.save(keeps_others=False)
     assert list(shop.disk.glob("*.backup")) == [last]
 
 
@@ -81,18 +83,18 @@ def test_generations_side_by_side_neither_continue_nor_delete_each_other_s_backu
     new, restored = shop.save(increments="always"), generations.read()
     forget(generations.ENTRY)  # the old machine
     assert (shop.check(), shop.alarms()) == (None, [marks.ALARM])
-    old = shop.save(keep=1, increments="always")
+    old = shop.save(keeps_others=False, increments="always")
     assert [dated_backups.number_of(one.name) for one in (new, old)] == [0, 1]
     with pytest.raises(BackupInvalid, match=f"{new}\n.*{old}"):
         shop.fetch()
     metadata_rows.record(generations.ENTRY, str(restored))
-    newer = shop.save(keep=1)
+    newer = shop.save(keeps_others=False)
     assert [one.exists() for one in (common, old, new)] == [True, True, False]
 
     forget(generations.ENTRY)
     shop.begin()  # the old machine resumes
     assert (bool(shop.check()), shop.alarms()) == (True, [])
-    shop.save(keep=1)
+    shop.save(keeps_others=False)
     assert [one.exists() for one in (common, old, newer)] == [False, False, True]
 
 
@@ -132,13 +134,13 @@ def test_every_machine_keeps_what_the_audit_of_one_protects_even_after_a_restore
         verdict.conclude()
         shutil.rmtree(machine_files.NOTES.path)
 
-    sound = shop.save(keep=1)
+    sound = shop.save(keeps_others=False)
     audit()
-    between, last = shop.save(keep=1), shop.save(keep=1)
+    between, last = shop.save(keeps_others=False), shop.save(keeps_others=False)
     audit("ROW_LOST here")
     assert shop.check() is None
     forget(*KEPT)  # the restored backup is older than the audit
     shop.begin()
-    shop.save(keep=1)
-    shop.save(keep=1)
+    shop.save(keeps_others=False)
+    shop.save(keeps_others=False)
     assert [one.exists() for one in (sound, between, last)] == [True, False, True]

@@ -35,7 +35,7 @@ def keyed(database, settings, monkeypatch):
     monkeypatch.setattr(connections, "connect", lambda _: database)
     monkeypatch.setattr(database, "close", Mock())
     monkeypatch.setattr(saving.StoreCopy, "run", lambda copy: copy._copy_table("products"))
-    yield replace(settings, backup_public_keys=(PUBLIC,), backup_keep=1)
+    yield replace(settings, backup_public_keys=(PUBLIC,))
     backup_records.record_failure("")
 
 
@@ -58,7 +58,7 @@ def test_a_schedule_reports_its_failure_and_then_makes_a_backup_that_age_decrypt
     metadata_rows.record(backup_records.LAST_BACKUP, "2020-01-01")
     saved = schedule.save_if_due(quiet)
     assert schedule.save_if_due(quiet) is None
-    assert set(map(str, folder.iterdir())) == {saved.address, str(folder / "notes.txt")}
+    assert set(map(str, folder.iterdir())) == {saved.address, str(old), str(folder / "notes.txt")}
     health = client.get("/health").json
     assert (health["backup_file"], health["backup_failure"]) == (saved.address, None)
     decrypt = ["age", "--decrypt", "--identity", "-", "--output", tmp_path / "plain", saved.address]

@@ -30,13 +30,13 @@ def shop(app, database, settings, tmp_path, monkeypatch, travel):
     monkeypatch.setattr(database, "close", Mock())
     disk = tmp_path / "disk"
     disk.mkdir()
-    own = replace(settings, store_address="shop.local", backup_to=str(disk), backup_keep=1)
+    own = replace(settings, store_address="shop.local", backup_to=str(disk))
 
     def save(**changed):
         travel.by(seconds=2)
         advance_feed()
         target = scheduled_backups.find_target(replace(own, **changed))
-        target = replace(target, retention=replace(target.retention, thins=False))
+        target = replace(target, retention=replace(target.retention, days=0, recent=timedelta(0)))
         return Path(saving.save(database, target, on_progress=lambda *_: None).address)
 
     def list_alarms():

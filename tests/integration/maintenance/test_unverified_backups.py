@@ -27,7 +27,7 @@ SECRET, PUBLIC = encryption.create_key()
 
 
 class Shop:
-    """A shop that backs up every hour, and keeps two backups."""
+    """A shop that backs up every hour, and keeps them for two days."""
 
     def __init__(self, database, settings, storage, travel):
         self.database, self.storage, self.travel = database, storage, travel
@@ -41,7 +41,7 @@ class Shop:
         return sorted(Path(path).name for path in self.storage.files)
 
     def save(self, **changed):
-        """Run `backup --keep 2 --thin` a moment later, and return the file's name."""
+        """Run `backup --keep 2` a moment later, and return the file's name."""
         self.travel.by(seconds=2)
         saved = saving.save(self.database, replace(self.target, **changed), on_progress=Mock())
         assert not saved.damage
@@ -101,7 +101,6 @@ def test_a_failed_backup_leaves_no_file_and_is_tried_again_at_the_next_check(sho
 
 
 def test_files_that_could_be_neither_read_nor_deleted_count_for_nothing_and_go_a_day_later(shop):
-    shop.travel.by(hours=24 - clocks.now().hour)  # all but the last backup are of one day
     first, second = shop.save(increments="never"), shop.save(increments="never")
     for seconds in (3600, CHECK_EVERY_S, CHECK_EVERY_S):
         with shop.refusing("download", "delete"):
@@ -110,7 +109,7 @@ def test_files_that_could_be_neither_read_nor_deleted_count_for_nothing_and_go_a
     third = shop.check(increments="never")
     assert (shop.names, len(unverified)) == ([first, second, *unverified, third], 3)
     fourth = shop.check(25 * 3600, increments="never")
-    assert shop.names == [first, third, fourth]
+    assert shop.names == [first, second, third, fourth]
 
 
 def test_a_full_backup_follows_an_unverified_increment(shop):

@@ -15,7 +15,7 @@ from store_manager.maintenance.backups.schedules import Schedule
 
 @pytest.mark.parametrize(
     ("options", "retention"),
-    [("", None), ("--keep 3", Retention(3, thins=False)), ("--keep 2 --thin", Retention(2, thins=True))],
+    [("", None), ("--keep 3", Retention(days=3))],
 )
 def test_old_backups_expire_only_as_the_options_say(tmp_path, monkeypatch, options, retention):
     saved = Mock(manifest=files.Manifest("store", "2026-01-01T00:00:00"), size_bytes=0, unsaved=())
@@ -29,6 +29,6 @@ def test_with_an_interval_the_command_keeps_backing_up_until_it_is_interrupted(t
     intervals = []
     monkeypatch.setattr(connections, "connect", lambda _: pytest.fail("it made a single backup"))
     monkeypatch.setattr(Schedule, "save_if_due", lambda schedule, _: intervals.append(schedule.interval))
-    monkeypatch.setattr(command, "time", Mock(sleep=Mock(side_effect=[None, KeyboardInterrupt])))
+    monkeypatch.setattr(Schedule, "follow_work", Mock(side_effect=[None, KeyboardInterrupt]))
     CliRunner().invoke(command.backup, [str(tmp_path), "--every-hours", "6"], catch_exceptions=False)
     assert intervals == [timedelta(hours=6)] * 2

@@ -76,5 +76,5 @@ def test_thinning_keeps_what_a_kept_increment_needs():
             is_full = hour == 0 and day != 2
             names.append(dated_backups.name_of("store", at) if is_full else dated_backups.name_after(names[-1], at))
     newest, *earlier = dated_backups.select(names, "store")
-    assert dated_backups.Retention(2, thins=True).choose_expired(newest, earlier) == [names[5], names[4]]
-    assert dated_backups.Retention(1).choose_expired(newest, earlier) == names[5::-1]
+    assert dated_backups.Retention(2, timedelta(0)).choose_expired(newest, earlier) == [names[5], names[4]]
+    assert dated_backups.Retention(1, timedelta(0)).choose_expired(newest, earlier) == names[5::-1]

@@ -43,15 +43,37 @@ def read(address, key=SECRET):
 def test_hourly_backups_thin_out_to_the_first_of_each_day():
     kept = []
     for name in map(named, range(5 * 24)):
-        expired = Retention(3, thins=True).choose_expired(name, kept)
+        expired = Retention(3).choose_expired(name, kept)
         kept = [name, *(one for one in kept if one not in expired)]
-    assert kept == [named(hours) for hours in (119, 118, 117, 96, 72, 48)]
+    assert kept == [named(hours) for hours in (*range(119, 89, -1), 72, 48)], "30 hours, and the days' first"
+
+
+def test_many_backups_in_an_hour_push_out_no_older_one():
+    earlier = [named(minutes / 60) for minutes in range(99, -1, -1)]
+    assert Retention(1).choose_expired(named(2), earlier) == []
+
+
+def follow(previous, *minutes):
+    """Return the interim increments that follow a regular backup after these minutes, newest first."""
+    times = [dated_backups.time_of(previous) + timedelta(minutes=one) for one in minutes]
+    return [dated_backups.name_interim(previous, at, number) for number, at in enumerate(times, 1)][::-1]
+
+
+def test_interim_increments_go_after_two_hours_unless_a_younger_one_needs_them():
+    old, needed = follow(named(0), 10, 20), follow(named(1), 10, 50)
+    earlier = [named(3), named(2), *needed, named(1), *old, named(0)]
+    assert Retention(30).choose_expired(named(3.5), earlier) == old
+
+
+def test_the_last_state_before_a_long_pause_outlasts_the_next_backup():
+    earlier = [*follow(named(1), 10, 20), named(1), named(0)]
+    assert Retention(1).choose_expired(named(90_000), earlier) == []
 
 
 def test_a_backup_with_a_wrong_clock_deletes_no_more_than_another():
     earlier = [named(hours) for hours in (72, 48, 24, 0)]
     for hours in (96, 90_000, -90_000):
-        assert set(Retention(4, thins=True).choose_expired(named(hours), earlier)) <= {named(0)}
+        assert set(Retention(4).choose_expired(named(hours), earlier)) <= {named(0)}
 
 
 @pytest.mark.slow

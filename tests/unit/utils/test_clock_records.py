@@ -57,9 +57,9 @@ def test_a_doubtful_clock_deletes_no_backup_and_a_damaged_record_is_ignored(tmp_
     record, path = ClockRecord(*clock_records.read_clocks()), tmp_path / "clock"
     monkeypatch.setenv(clock_records.VARIABLE, str(path))
     path.write_text(replace(record, seen_s=record.seen_s - YEAR_S).encode())
-    assert dated_backups.Retention(1).choose_expired(new, [old]) == []
+    assert dated_backups.Retention(1, timedelta(0)).choose_expired(new, [old]) == []
     path.write_text(path.read_text().replace('"seen_s": 1', '"seen_s": 3'))
-    assert dated_backups.Retention(1).choose_expired(new, [old]) == [old]
+    assert dated_backups.Retention(1, timedelta(0)).choose_expired(new, [old]) == [old]
 
 
 def test_the_newest_backup_is_the_one_that_was_made_last(travel):
@@ -72,7 +72,7 @@ def test_the_newest_backup_is_the_one_that_was_made_last(travel):
             names[:0] = dated_backups.name_after(full, clocks.now()), full
             assert not dated_backups.is_due(names, "shop", timedelta(hours=1))
         assert dated_backups.select(sorted(names), "shop") == names
-    assert dated_backups.Retention(1, thins=True).choose_expired(names[0], names[1:]) == names[2:]
+    assert dated_backups.Retention(0, timedelta(0)).choose_expired(names[0], names[1:]) == names[2:]
 
 
 @pytest.mark.parametrize(("answered_after", "pauses"), [(0, 0), (3, 3), (999, clock_monitor.NETWORK_TIME_TIMEOUT_S)])
