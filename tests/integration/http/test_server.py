@@ -25,7 +25,7 @@ import pytest
 
 from store_manager import readiness
 from store_manager.schema.syncs import sync
-from store_manager.services.access import keys
+from store_manager.services.access import callers, keys
 from store_manager.settings import Settings, format_value
 from tests.support.hosting.certificates import make_certificate
 from tests.support.servers.tcp_relays import Relay
@@ -264,7 +264,8 @@ def test_keys_reach_every_worker_and_let_callers_in_while_the_database_is_away(
     try:
         until(lambda: statuses(port) == {200})
         owner = keys.create("owner", "owner")
-        until(lambda: statuses(port) == {401})
+        callers.await_servers()  # as `keys create` does
+        assert statuses(port) == {401}
         clerk = keys.create("clerk", "clerk")
         assert statuses(port, clerk.secret) == {200}, "no worker has to wait until it reads the keys again"
         keys.revoke(clerk.key)
