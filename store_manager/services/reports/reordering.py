@@ -162,13 +162,8 @@ class _Planner:
     def _decide_all(self, products: Iterable[Product]) -> dict[UUID, Suggestion]:
         """Return the suggestions for these products, without costs."""
         found = [one for one in products if is_on_sale(one) and one.tracked]
-        if names := {one.supplier for one in found if one.supplier} - self._suppliers.keys():
-            named = suppliers.find_named(names)
-            active = {name: one for name, one in named.items() if one.retired_at is None}
-            self._suppliers |= dict.fromkeys(names) | active
-        if self._supplier_id:
-            names = {name for name, one in self._suppliers.items() if one and one.supplier_id == self._supplier_id}
-            found = [one for one in found if one.supplier in names]
+        self._read_suppliers({one.supplier for one in found if one.supplier})
+        found = [one for one in found if self._is_of_supplier(one)]
         if not found:
             return {}
         # Read before the stocks: goods that arrive meanwhile then count twice, and are not ordered again.
@@ -180,6 +175,15 @@ class _Planner:
             supplier = self._suppliers.get(product.supplier)
             made[key] = self._decide(product, supplier, [some[key] for some in stocks if key in some], incoming[key])
         return {key: one for key, one in made.items() if one.packs}
+
+    def _read_suppliers(self, names: set[str]) -> None:
+        if unread := names - self._suppliers.keys():
+            active = {name: one for name, one in suppliers.find_named(unread).items() if one.retired_at is None}
+            self._suppliers |= dict.fromkeys(unread) | active
+
+    def _is_of_supplier(self, product: Product) -> bool:
+        supplier = self._suppliers.get(product.supplier)
+        return self._supplier_id in (None, supplier and supplier.supplier_id)
 
     def _count_sold(self, product: Product, location: str, stocks: list[Stock]) -> int:
         """Return the recent sales of a location, without its special orders."""
