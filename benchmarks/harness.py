@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import platform
+import re
 import shlex
 import sys
 import sysconfig
@@ -150,9 +151,8 @@ def write_json(path: str, rows: list[dict[str, Any]], **summary: Any) -> None:
 
 def _describe_python_build() -> str:
     """Return the compiler, and those options of Python's build that bear on its speed."""
-    options = shlex.split(sysconfig.get_config_var("CONFIG_ARGS") or "")
-    optimizing = ("--enable-optimizations", "--with-lto", "--enable-bolt", "--with-tail-call", "--enable-experimental")
-    found = [one for one in options if one.startswith((*optimizing, "--enable-shared", "--with-pydebug"))]
+    names = "enable-optimizations|with-lto|enable-bolt|with-tail-call|enable-experimental|enable-shared|with-pydebug"
+    found = re.findall(rf"--(?:{names})[\w=-]*", sysconfig.get_config_var("CONFIG_ARGS") or "")
     return f"{platform.python_compiler()}, {' '.join(found) or 'no option that bears on speed'}"
 
 

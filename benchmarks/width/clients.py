@@ -46,6 +46,8 @@ class Client:
         self.url, self.max_s = url, max_s
         self.access_key = ""
         self._pool = urllib3.PoolManager(retries=False)
+        self._counted = 0
+        """The last count of statements, or 0 if this client has sent a request since. Counting takes its time."""
 
     @property
     def key_headers(self) -> dict[str, str]:
@@ -55,10 +57,12 @@ class Client:
     def count_statements(self) -> int:
         """Return how many statements the server has sent for requests so far."""
         metrics = self._pool.request("GET", f"{self.url}/metrics", headers=self.key_headers)
-        return round(sum(map(float, _STATEMENTS.findall(metrics.data.decode()))))
+        self._counted = round(sum(map(float, _STATEMENTS.findall(metrics.data.decode()))))
+        return self._counted
 
     def send(self, request: Request, timeout_s: float | None = None) -> urllib3.BaseHTTPResponse:
         """Return the whole response. Raises urllib3's `HTTPError`."""
+        self._counted = 0
         headers = dict(self.key_headers if request.headers is None else request.headers)
         body = request.body
         if body is not None and not isinstance(body, str):
@@ -68,7 +72,8 @@ class Client:
 
     def measure(self, case: str, request: Request, limit_s: float | None = None, max_s: float = 0) -> Outcome:
         """Send a request. A report that is not ready has failed, but is asked for again, to learn how long it takes."""
-        before, began_s = self.count_statements(), time.perf_counter()
+        before = self._counted or self.count_statements()
+        began_s = time.perf_counter()
         end_s = began_s + (max_s or self.max_s)
         not_ready = 0
         try:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 import threading
 from datetime import UTC, datetime, timedelta
+from decimal import Decimal
 from functools import cache
 from itertools import batched, groupby, islice, product
 from operator import itemgetter
@@ -327,8 +328,16 @@ def _choose_converter(cql_type: Any) -> Callable[[Any], Any]:
     is_null_if_empty = cql_type.typename in {"list", "set", "map"}
 
     def convert(value: Any) -> Any:
+        if _is_read_as_it_is(value):
+            return value
         if is_null_if_empty and not value:
             return None
         return cql_type.deserialize(cql_type.serialize(value, PROTOCOL), PROTOCOL)
 
     return convert
+
+
+def _is_read_as_it_is(value: Any) -> bool:
+    if isinstance(value, datetime):
+        return value.tzinfo is None and value.microsecond % 1000 == 0
+    return isinstance(value, Decimal | bytes)

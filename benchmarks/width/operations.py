@@ -48,12 +48,12 @@ _OPTIONS = {"allow_keys": "yes", "is_open": "yes", "failed_mail_id": ""}
 
 
 class Operation(NamedTuple):
-    """An operation of Swagger, with its query parameters by name."""
+    """An operation of Swagger, with its query parameters by name, and the examples of its body's required fields."""
 
     method: str
     path: str
     query: dict[str, Json]
-    has_body: bool
+    least_body: Json | None
 
 
 def list_operations(swagger: Json) -> dict[str, Operation]:
@@ -63,12 +63,20 @@ def list_operations(swagger: Json) -> dict[str, Operation]:
             method.upper(),
             path,
             {one["name"]: one for one in declared.get("parameters", ()) if one["in"] == "query"},
-            any(one["in"] == "body" for one in declared.get("parameters", ())),
+            _find_least_body(declared, swagger),
         )
         for path, methods in swagger["paths"].items()
         for method, declared in methods.items()
         if method != "parameters"
     }
+
+
+def _find_least_body(declared: Json, swagger: Json) -> Json | None:
+    schema = next((one["schema"] for one in declared.get("parameters", ()) if one["in"] == "body"), None)
+    if schema is None:
+        return None
+    model = swagger["definitions"].get(schema.get("$ref", "").rpartition("/")[2], {})
+    return {name: model["properties"][name].get("example") for name in model.get("required", ())}
 
 
 def list_examples() -> Iterator[tuple[str, Example]]:
@@ -131,7 +139,7 @@ class Examples:
         headers = (as_browser if example.as_browser else self._client.key_headers) | self._fill(example.headers)
         if isinstance(example.body, str):
             headers["Content-Type"] = "application/octet-stream"
-        body = self._fill(_choose_body(example)) if operation.has_body or example.body else None
+        body = self._fill(_choose_body(example, operation))
         return Request(operation.method, path, query, body, headers, example.status)
 
     def _fill(self, value: Any) -> Any:
@@ -150,10 +158,10 @@ class Examples:
         self._client.access_key = self._variables.get("access_key", "")
 
 
-def _choose_body(example: Example) -> Json | str:
+def _choose_body(example: Example, operation: Operation) -> Json | str | None:
     """Return the example's body, as far as it fits a shop that has sold already."""
     if example.body is None:
-        return {"price": "24.99"} if example.operation == "change_product" else {}
+        return {"price": "24.99"} if example.operation == "change_product" else operation.least_body
     if isinstance(example.body, dict) and "tills" in example.body:
         return example.body | {"tills": [{"till": till, "location": code} for code, till in TILLS.items()]}
     return example.body

@@ -40,6 +40,13 @@ MAX_AGE_DAYS = 6
 
 MAX_CATCH_UP_S = 45.0
 POLL_S = 1.0
+PATIENCE = {
+    **{f"CASSANDRA_{name}_S": "120" for name in ("CONNECT_TIMEOUT", "READ_TIMEOUT", "WRITE_TIMEOUT", "HEARTBEAT")},
+    "REQUEST_TIMEOUT_S": "300",
+    "ORDER_PENDING_LIMIT_S": "600",
+}
+"""The settings while a shop is prepared, so that a busy machine does not end half an hour's work."""
+
 KEYSPACE = "width"
 DATA, DESCRIPTION = "data", "shop.json"
 
@@ -167,7 +174,7 @@ def _isolate(checkout: Path, home: Path, code: str) -> str:
 
 def _run(code: str, settings: Settings, *arguments: str, shows_progress: bool = False) -> None:
     command = [sys.executable, "-c", code, *arguments]
-    environment = os.environ | to_environment(settings)
+    environment = os.environ | to_environment(settings) | PATIENCE
     done = subprocess.run(command, env=environment, capture_output=not shows_progress, text=True, check=False)  # noqa: S603
     if done.returncode:
         raise ChaosError(f"The shop could not be prepared. {done.stderr or 'See above.'}")
