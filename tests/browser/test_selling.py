@@ -1,5 +1,6 @@
 """Customers, sales, gift cards and reports in the back office, in a real browser."""
 
+import json
 from datetime import timedelta
 
 from selenium.webdriver import Keys
@@ -15,7 +16,7 @@ window.fetch = (url, more) => url.includes("/twins") ? ((window.fetch = send), P
 """
 
 
-def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):
+def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller, tmp_path):
     word = unique_word()
     page.open("/office#/customers", width=390)
     page.click("Add a customer")
@@ -47,6 +48,9 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     page.fill("Note", "No <b>nuts</b>")
     page.click("Save")
     page.see("438-555-0188", "No <b>nuts</b>", "Change the note")
+
+    exported = save_file(page, tmp_path, "Export all their data", "customer-*.json")
+    assert json.loads(exported.read_text(encoding="utf-8"))["note"] == "No <b>nuts</b>"
 
     items = [{"product_id": site.product()["product_id"], "quantity": 1}]
     unpaid, paid = (site.post("/orders", {"items": items, "user_id": user["user_id"]}) for _ in range(2))

@@ -162,9 +162,12 @@ SUMS = {
     "OrderReturn": RETURN,
     "OrderReturnSummary": RETURN,
     "OrderEntry": (Sum("tendered = amount + rounding + change"),),
-    "SavedQuote": (
-        Sum("total = lines.total - lines.discount - savings.amount + taxes.amount", when=adds_taxes),
-        Sum("total = lines.total - lines.discount - savings.amount", when=includes_all_taxes),
+    **dict.fromkeys(
+        ("SavedQuote", "ExportedQuote"),
+        (
+            Sum("total = lines.total - lines.discount - savings.amount + taxes.amount", when=adds_taxes),
+            Sum("total = lines.total - lines.discount - savings.amount", when=includes_all_taxes),
+        ),
     ),
     "Receipt": (
         Sum("total = net + taxes.amount"),

@@ -35,9 +35,15 @@ from store_manager.services.privacy.exports import CustomerData
 if TYPE_CHECKING:
     from uuid import UUID
 
+__all__ = ["ns"]  # the namespace of all calls on users, these included
+
 EXPORT_TIMEOUT_S = 300.0
 """An export has no pages, and a trade customer may have thousands of orders."""
 
+_SHOPS_TERMS = ("promotions", "line_terms")
+"""These fields of a quote have offers and codes that the customer was never shown."""
+
+_QUOTE = Representation("ExportedQuote", {name: one for name, one in QUOTE.model.items() if name not in _SHOPS_TERMS})
 _PARTS: Fields = {
     "user": restx.Nested(USER.model, required=True, description="The customer"),
     "note": TextField(description="The staff's note; null if there is none", required=True, nullable=True),
@@ -45,7 +51,7 @@ _PARTS: Fields = {
     "addresses": list_of(DELIVERY, "The delivery addresses"),
     "invoices": list_of(INVOICE, "The invoices and credit notes"),
     "orders": list_of(ORDER, "The sales and orders"),
-    "quotes": list_of(QUOTE, "The saved quotes"),
+    "quotes": list_of(_QUOTE, "The saved quotes"),
     "store_credit": list_of(OPERATION, "The changes of the store credit"),
     "points": list_of(POINTS_CHANGE, "The changes of the loyalty points"),
     "account": NestedOrNull(STATEMENT.model, description="The statement; null without an account"),

@@ -255,7 +255,7 @@ def test_the_export_has_every_part_of_a_customers_data_and_none_of_the_shops(api
     assert {mail["to"].lower() for mail in data["mails"]} == {customer.email, f"{customer.word}@work.example"}
     assert [one["street"] for one in data["addresses"]] == ["Elsewhere"]
     assert invoice["number"] in [one["number"] for one in data["invoices"]]
-    assert [one["number"] for one in data["quotes"]] == [quote["number"]]
+    assert [(one["number"], "promotions" in one) for one in data["quotes"]] == [(quote["number"], False)]
     assert [one["amount"] for one in data["store_credit"]] == [credit["balance"]]
     assert (data["account"]["debt"], data["points"]) == (on_account["total"], [])
     assert {change["id"] for change in data["changes"]} == {customer.user_id}
