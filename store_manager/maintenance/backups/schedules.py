@@ -16,6 +16,7 @@ from store_manager.errors import StoreError
 from store_manager.maintenance.backups import (
     chains,
     dated_backups,
+    ending_lists,
     generations,
     interims,
     marks,
@@ -60,6 +61,7 @@ class Schedule:
     target: Target
     interval: timedelta
     follower: interims.Follower = field(default_factory=interims.Follower, compare=False)
+    keeper: ending_lists.Keeper = field(default_factory=ending_lists.Keeper, compare=False)
 
     def save_if_due(self, on_progress: Callable[[str, int], object]) -> saving.Saved | None:
         """Look at the marks, and make a regular backup if it is due. A failure is recorded, and raised."""
@@ -122,6 +124,8 @@ class Schedule:
                 raise _Stopped
 
         try:
+            with suppress(StoreError):  # first, because the list must not wait for an increment
+                self.keeper.catch_up(self.settings, self.target.storage)
             with suppress(StoreError, _Stopped):  # the back office shows the failure, and the follower tries again
                 self.follower.save_if_due(database, self.target, end_if_stopping)
         except Exception:  # the regular backups must go on

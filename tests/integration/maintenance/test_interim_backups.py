@@ -16,11 +16,12 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao.table_copies import TableCopier
 from store_manager.database import connections, work_notes
-from store_manager.maintenance.backups import dated_backups, fetching, interims, saving, schedules, tables
+from store_manager.maintenance.backups import dated_backups, ending_lists, fetching, interims, saving, schedules, tables
 from store_manager.maintenance.backups.errors import BackupInvalid, StorageFailed
 from store_manager.maintenance.backups.targets import Target
 from store_manager.services.orders import placing
 from store_manager.services.orders.baskets import Basket, Item
+from store_manager.services.privacy import endings
 from store_manager.services.shop import shop
 from store_manager.services.system import backup_records
 from tests.support import backups
@@ -236,3 +237,26 @@ def test_a_stock_with_many_deleted_rows_is_read_in_ranges_at_one_version(databas
         sliced = copier.find(key)
     assert (sales, [row.values for row in sliced]) == ([], [row.values for row in TableCopier.find(copier, key)])
     assert [key for key, _ in copier.scan()] == [key for key, _ in TableCopier.scan(copier)]
+
+
+def test_each_ending_is_listed_without_waiting_for_a_backup(app, place, schedule, monkeypatch):
+    monkeypatch.setattr(interims, "SETTLING", timedelta(days=1))
+    office, stopping = TillClient(app), threading.Event()
+    user, voided, replaced = shops.new_user(), office.post("/gift-cards"), office.post("/gift-cards")
+    follower = threading.Thread(target=schedule.follow_work, args=(stopping,))
+
+    def await_line(line):
+        until(lambda: line in endings.write_lines(ending_lists.read(place.settings, [str(place.folder)]).endings), line)
+
+    follower.start()
+    try:
+        office.request("DELETE", f"/users/{user.user_id}")
+        await_line(f"customer {user.user_id}")
+        office.post(f"/gift-cards/{voided['card_id']}/voids")
+        await_line(f"card {voided['card_id']}")
+        office.post(f"/gift-cards/{replaced['card_id']}/code")
+        await_line(f"code {replaced['card_id']}")
+    finally:
+        stopping.set()
+        follower.join()
+    assert dated_backups.list_keyspaces(place.target.storage.list_names()) == []

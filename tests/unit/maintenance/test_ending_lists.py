@@ -15,6 +15,7 @@ from store_manager.services.privacy import endings
 from store_manager.services.privacy.endings import ErasedCustomer, VoidedCard
 from store_manager.services.system import backup_records, ending_signal
 from store_manager.settings import load
+from tests.support.servers import s3_mock
 
 ADA, BO, CY = (ErasedCustomer(uuid4()) for _ in range(3))
 CARD = VoidedCard(uuid4(), datetime.fromisoformat("2027-01-02T03:04:05.678"), f"void {uuid4()}")
@@ -117,3 +118,13 @@ def test_a_keeper_scans_once_for_each_signal_and_writes_as_soon_as_the_place_is_
     assert catch_up(first := str(uuid4())) == set()
     disk.path.mkdir()
     assert [catch_up(first), catch_up(first), catch_up(str(uuid4()))] == [{ADA}, {ADA}, {ADA, BO}]
+
+
+@pytest.mark.parametrize("is_locked", [False, True])
+def test_the_list_grows_in_a_bucket_also_if_that_deletes_nothing(plain, is_locked):
+    with s3_mock.storage() as server:
+        server.refusals = {"delete": (403, b"<Error><Code>AccessDenied</Code></Error>")} if is_locked else {}
+        remote = replace(plain, backup_to=s3_mock.ADDRESS, **server.login)
+        assert [ending_lists.update(remote, frozenset(known)) for known in ({ADA, CARD}, {BO})] == [[], []]
+        assert ending_lists.read(remote) == ending_lists.Found(frozenset({ADA, BO, CARD}), [s3_mock.ADDRESS], [])
+    assert len(server.files) == 1 + is_locked
