@@ -55,7 +55,8 @@ def _rank(by_size: Mapping[str, Measurement]) -> tuple[bool, bool, float]:
 
 
 def _list_cells(by_size: Mapping[str, Measurement], sizes: Sequence[str]) -> list[str]:
-    smallest, largest = next(iter(by_size.values())), next(reversed(by_size.values()))
+    measured = list(by_size.values())
+    smallest, largest = measured[0], measured[-1]
     found = [by_size.get(size) for size in sizes]
     failures = [
         f"FAILED ({size}): {' '.join(one.failure.split())[:MAX_FAILURE_LENGTH]}"

@@ -41,8 +41,8 @@ MAX_AGE_DAYS = 6
 MAX_CATCH_UP_S = 45.0
 POLL_S = 1.0
 PATIENCE = {
-    **{f"CASSANDRA_{name}_S": "120" for name in ("CONNECT_TIMEOUT", "READ_TIMEOUT", "WRITE_TIMEOUT", "HEARTBEAT")},
-    "REQUEST_TIMEOUT_S": "300",
+    **{f"CASSANDRA_{name}_S": "50" for name in ("CONNECT_TIMEOUT", "READ_TIMEOUT", "WRITE_TIMEOUT", "HEARTBEAT")},
+    "REQUEST_TIMEOUT_S": "50",
     "ORDER_PENDING_LIMIT_S": "600",
 }
 """The settings while a shop is prepared, so that a busy machine does not end half an hour's work."""

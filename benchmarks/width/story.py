@@ -146,7 +146,7 @@ class Story:
 
     def _send(self, method: str, url: str, body: Any = None) -> Any:
         response = self._client.open(url, method=method, json=body)
-        is_refused = any(line.get("problem") for line in response.json.get("lines", ()))
+        is_refused = any(line.get("problem") for line in (response.json or {}).get("lines", ()))
         if response.status_code >= 400 or is_refused:  # noqa: PLR2004
             raise RuntimeError(f"{method} {url} answered {response.status_code}: {response.text[:2000]}")
         return response.json
