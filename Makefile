@@ -59,10 +59,16 @@ restart:  ## Restart the store, and wait until the shop sells
 uninstall:  ## Stop the shop, and no longer start it at boot; its data stay
 	@$(CARE)
 
+SWITCH = if test -e .upgrade/switch.py; then exec $(FOUND_PYTHON) -I .upgrade/switch.py; fi; \
+  test -x $(BIN)/store-manager || make --silent install; exec $(BIN)/store-manager $@
+
 .PHONY: upgrade
 upgrade:  ## Download the newest version, check it on a copy of the shop, and switch to it
-	@if test -e .upgrade/switch.py; then exec $(FOUND_PYTHON) -I .upgrade/switch.py; fi; \
-	  test -x $(BIN)/store-manager || make --silent install; exec $(BIN)/store-manager upgrade
+	@$(SWITCH)
+
+.PHONY: rollback
+rollback:  ## Take the last upgrade back; it first names what is lost (ARGS=--keep-keys)
+	@$(SWITCH) $(ARGS)
 
 .PHONY: reset
 reset: $(RUNNABLE)  ## Remove the data of `make run`; on a terminal, ask first if it has sales. A shop of `make setup` always needs a yes

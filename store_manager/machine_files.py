@@ -392,6 +392,8 @@ CLUSTER_RECORD = File(SHOP, "cluster.json", JSON, is_durable=True, reset=Reset.W
 CLUSTER_LOCK = Lock(SHOP, ".lock", reset=Reset.WITH_FOLDER)
 NO_SALES = Mark(SHOP, "no-sales", reset=Reset.WITH_FOLDER)
 """`run` leaves it if the shop has no order when it stops."""
+RESUMED = File(SHOP, "resumed", JSON, is_durable=True, reset=Reset.WITH_FOLDER)
+"""`machines resume` leaves it with its choice of `keep_keys`, until a start has made the data safe."""
 CLOCK = PrivateFile(SHOP, "clock", CLOCK_RECORD, is_durable=True, reset=Reset.WITH_FOLDER)
 REWRITING = Folder(SHOP, "rewriting", reset=Reset.WITH_FOLDER)
 """It exists while the data are rewritten after a clock rollback."""

@@ -52,7 +52,8 @@ def invite(replaced: int | None) -> None:
 
 @machines.command()
 @click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
-def resume(*, yes: bool) -> None:
+@click.option("--keep-keys", is_flag=True, help="Leave this machine's keys, devices and PINs valid.")
+def resume(*, yes: bool, keep_keys: bool) -> None:
     """Go on with this machine's data, although the shop was restored on another one. That one then stops.
 
     See docs/how-to/restore.md.
@@ -60,7 +61,7 @@ def resume(*, yes: bool) -> None:
     logs.configure("CRITICAL", "console")
     with needing_packages("machines resume"):
         from store_manager.hosting.setup import resuming  # noqa: PLC0415 - as in `invite`
-    resuming.resume(yes=yes)
+    resuming.resume(yes=yes, keep_keys=keep_keys)
 
 
 @machines.command()

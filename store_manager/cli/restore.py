@@ -1,30 +1,36 @@
-"""`store-manager restore`: options and help. `store_manager.maintenance.backups.restore_dialog` does the work."""
+"""`store-manager restore` and `restore-snapshot`: options and help. `maintenance.backups` does the work."""
 
 from __future__ import annotations
 
+from contextlib import closing
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from store_manager.maintenance.backups import restore_dialog
+from store_manager import logs
+from store_manager.database import connections
+from store_manager.maintenance.backups import restore_dialog, saving, snapshots
+from store_manager.settings import load
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 
+keep_keys_option = click.option(
+    "--keep-keys", is_flag=True, help="Leave the earlier keys, devices and PINs valid, also those revoked since."
+)
+_confirm_option = click.option(
+    "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
+)
 _OPTIONS = (
     click.option(
         "--key",
         type=click.Path(exists=True, dir_okay=False, path_type=Path),
         help="The file with the secret key of an encrypted backup. Without it, a terminal asks for the key.",
     ),
-    click.option(
-        "--keep-keys", is_flag=True, help="Leave the backup's keys, devices and PINs valid, also those revoked since."
-    ),
-    click.option(
-        "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
-    ),
+    keep_keys_option,
+    _confirm_option,
     click.option(
         "--skip",
         multiple=True,
@@ -55,3 +61,31 @@ def restore(
     All access keys, devices and PINs are revoked, because the backup can't know which ones were revoked after it.
     """
     restore_dialog.restore(address=address, key=key, confirm=confirm, skip=skip, yes=yes, keep_keys=keep_keys)
+
+
+@click.group("restore-snapshot")
+def restore_snapshot() -> None:
+    """Begin and finish the restore of a snapshot. In between, put its files back on the nodes."""
+
+
+@restore_snapshot.command()
+def begin() -> None:
+    """Save the list of erased customers and voided cards. No server starts from now until `finish` has ended."""
+    logs.configure("ERROR", "console")
+    settings = saving.with_long_timeouts(load())
+    with closing(connections.connect(settings)) as database:
+        for problem in snapshots.begin_restore(database, settings):
+            click.echo(f"Warning: {problem}", err=True)
+    click.echo("Now stop every server, and restore the files. Then run `store-manager restore-snapshot finish`")
+
+
+@restore_snapshot.command()
+@keep_keys_option
+@_confirm_option
+def finish(confirm: tuple[str, ...], *, keep_keys: bool) -> None:
+    """Run later migrations, finish interrupted orders, and revoke, erase and void as a restore does."""
+    logs.configure("ERROR", "console")
+    settings = saving.with_long_timeouts(load())
+    with closing(connections.connect(settings)) as database:
+        told = snapshots.finish_restore(database, settings, keep_keys=keep_keys, confirmed=confirm)
+    click.echo("\n".join(told))

@@ -1,10 +1,11 @@
-"""`store-manager upgrade`: options and help. `store_manager.hosting.upgrade.self_upgrade` does the work."""
+"""`store-manager upgrade` and `rollback`: options and help. `store_manager.hosting.upgrade` does the work."""
 
 from __future__ import annotations
 
 import click
 
-from store_manager.hosting.upgrade import self_upgrade
+from store_manager.cli.restore import keep_keys_option
+from store_manager.hosting.upgrade import self_rollback, self_upgrade
 from store_manager.utils import signals
 
 
@@ -19,3 +20,15 @@ def upgrade() -> None:
     In a shop of three machines, run it on one machine after the other. The other two sell meanwhile.
     """
     self_upgrade.upgrade()
+
+
+@click.command()
+@click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
+@keep_keys_option
+@signals.exiting()
+def rollback(*, yes: bool, keep_keys: bool) -> None:
+    """Go back to the version and the data from before the last upgrade. It first names what is lost, and asks.
+
+    As after a restore, all access is revoked, erasures and voids stay, and the tills bring back their records.
+    """
+    self_rollback.roll_back(yes=yes, keep_keys=keep_keys)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cassandra.cqlengine.connection import get_session
+from cassandra.query import SimpleStatement
 
 from store_manager.dao import conditional
 from store_manager.database.queries import param, prepare
@@ -20,6 +21,11 @@ _RECORD = prepare(StoreFact.objects.insert("name", "value"))
 _RECORD_ONCE = prepare(StoreFact.objects.if_not_exists().insert("name", "value"))
 _FIND_MIGRATION = Statement("SELECT outcome FROM {keyspace}.schema_migrations WHERE book = ? AND name = ?")
 _FIND_FIRST_MIGRATION = Statement("SELECT ended_at FROM {keyspace}.schema_migrations WHERE book = ? LIMIT 1")
+
+SNAPSHOT_MARK = "restoring_a_snapshot"
+"""The name of a type that nothing uses. A snapshot replaces every row, but leaves the schema as it is."""
+
+_FIND_TYPE = Statement("SELECT type_name FROM system_schema.types WHERE keyspace_name = ? AND type_name = ?")
 
 
 def find(name: str) -> str | None:
@@ -73,3 +79,28 @@ def was_created_after(migration: str) -> bool:
     """
     row = get_session().execute(_FIND_MIGRATION, ["store", migration]).one()
     return row is not None and row["outcome"] == "not needed"
+
+
+def has_snapshot_mark() -> bool:
+    """Tell whether the restore of a snapshot has begun and not finished.
+
+    Consistency: the schema of one node. Idempotent. Partition: (keyspace_name) of `system_schema.types`.
+    """
+    session = get_session()
+    return session.execute(_FIND_TYPE, [session.keyspace, SNAPSHOT_MARK]).one() is not None
+
+
+def set_snapshot_mark(keyspace: str) -> None:
+    """Record that the restore of a snapshot begins.
+
+    Consistency: a change of the schema. Idempotent. Partition: none.
+    """
+    get_session().execute(SimpleStatement(f"CREATE TYPE IF NOT EXISTS {keyspace}.{SNAPSHOT_MARK} (unused boolean)"))
+
+
+def remove_snapshot_mark(keyspace: str) -> None:
+    """Record that the restore of a snapshot has finished.
+
+    Consistency: a change of the schema. Idempotent. Partition: none.
+    """
+    get_session().execute(SimpleStatement(f"DROP TYPE IF EXISTS {keyspace}.{SNAPSHOT_MARK}"))

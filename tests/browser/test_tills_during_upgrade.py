@@ -6,14 +6,13 @@ Version 1.5.0 gives it the older offer of 10% off, and today's the better one of
 from contextlib import contextmanager
 
 import pytest
-from werkzeug import Client, Request, Response
+from werkzeug import Client
 
 from tests.support.browser.browsers import served
 from tests.support.browser.page_driver import visiting
 from tests.support.browser.sites import Line, Site
 from tests.support.browser.till_driver import booked, choose_more, items, orders_of, pay, scan, stock_of, total_is
-from tests.support.formats.old_servers import ROOT, OldRelease
-from tests.support.formats.old_tills import HOP_HEADERS
+from tests.support.formats.old_servers import ROOT, as_application, previous_release
 from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs a clone, not an archive")
@@ -33,16 +32,6 @@ class Balancer:
         if path.startswith(("/static/", "/counter", "/texts")):
             return self.pages(environ, start_response)
         return (self.sales if path in ("/sales", "/orders") else self.others)(environ, start_response)
-
-
-def as_application(server):
-    @Request.application
-    def forward(request):
-        response = server.send(request.method, request.full_path, request.get_data(), dict(request.headers))
-        headers = {name: value for name, value in response.headers.items() if name.lower() not in HOP_HEADERS}
-        return Response(response.content, response.status_code, headers)
-
-    return forward
 
 
 @contextmanager
@@ -133,13 +122,8 @@ def reserve(page):
 
 @pytest.fixture
 def old_release(database, settings, tmp_path, during_upgrade):  # noqa: ARG001
-    """Version 1.5.0, which can serve the tests' store while that has the table which the upgrade drops."""
-    table = f"{settings.cassandra_keyspace}.words"
-    columns = "kind text, shard tinyint, beginning text, position text, key uuid"
-    key = "PRIMARY KEY ((kind, shard), beginning, position)"
-    database.raw.execute(f"CREATE TABLE IF NOT EXISTS {table} ({columns}, {key})", timeout=300)
-    yield OldRelease("1.5.0", tmp_path, settings)
-    database.raw.execute(f"DROP TABLE {table}", timeout=300)
+    with previous_release(database, settings, tmp_path) as release:
+        yield release
 
 
 def test_each_till_sells_at_each_server_and_the_books_have_what_was_charged(browser, site, old_release):

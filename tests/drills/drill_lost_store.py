@@ -388,7 +388,7 @@ def test_a_repaired_machine_buries_no_backup_stops_for_the_restored_shop_and_can
         (old.folder / ".lab/machines/superseded").unlink()  # as if it had booted second
         assert "The store is ready" not in old.type("run", status=1)
 
-        old.type("machines", "resume", "--yes")
+        old.type("machines", "resume", "--yes", "--keep-keys")
         start(old)
         assert new.process.wait(300) == 1
         shop.wait(lambda: len(list(backups.glob("store_manager.generation-*"))) == 2, "the resumed shop has a mark")

@@ -27,6 +27,7 @@ from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances as stocks
+from tests.support import backups
 from tests.support.database import keyspaces
 from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for
 from tests.support.documents import read_blocks
@@ -88,8 +89,11 @@ def test_what_is_restored_together_is_as_it_was_and_what_is_restored_alone_is_no
         assert {one.code for one in breaches()} >= {Code.RESERVATION_WRONG, Code.RESERVATION_DEAD}
 
     run_script(BACK_UP, cluster, settings, tmp_path)
+    backups.run(settings, "restore-snapshot", "begin")
     with standing_still(cluster):
         run_script(RESTORE, cluster, settings, tmp_path)
+    assert "restore-snapshot finish" in backups.run(settings, "backup", tmp_path / "refused.backup", status=1)
+    assert "new series" in backups.run(settings, "restore-snapshot", "finish")
     with opened(settings) as database:
         assert plan(database, settings).is_in_line
         assert list(recovery.recover(recovery.Limits(AT_ONCE, None))) == []

@@ -194,12 +194,13 @@ def test_a_release_upgrades_itself_although_its_audit_has_a_finding_and_rolls_ba
         shop.require_all_sales_on(commit)
         assert shop.is_upgrade_finished()
 
-        shop.type("systemctl stop")
-        shop.follow("Roll back")
-        shop.type("systemctl start")
+        if release != LAST_RELEASE:
+            assert "too old" in shop.type("make rollback ARGS=--yes", status=2)
+            return
+        assert "Sales and orders that are new" in shop.type("make rollback ARGS='--yes --keep-keys'")
         sold_until_pause = UNITS - shop.call(f"/stocks/{shop.product_id}")["quantity"]
         assert sold_before <= sold_until_pause < len(shop.sold)
-        del shop.sold[sold_until_pause:]  # as the manual says, the later sales are lost
+        del shop.sold[sold_until_pause:]  # this caller keeps no records
         shop.require_all_sales_on(before)
 
 
@@ -252,7 +253,7 @@ def test_a_store_in_a_terminal_is_upgraded_despite_old_findings_and_rolls_back_t
         finally:
             make.terminate()
     assert len(list(shop.folder.glob(".lab/copy-*"))) == 1
-    shop.follow("Roll back")
+    shop.type("make rollback ARGS='--yes --keep-keys'")
     shop.sold.pop()
     shop.type("systemctl start")
     shop.require_all_sales_on(before)

@@ -23,7 +23,7 @@ from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network import presence
 from store_manager.hosting.node.errors import MachineStopped
-from store_manager.hosting.run import clock_guard, local_nodes, paxos_compaction
+from store_manager.hosting.run import clock_guard, local_nodes, paxos_compaction, resumed_data
 from store_manager.maintenance.cluster import replication
 from store_manager.schema import fences
 from store_manager.schema.errors import MigrationChanged, NodeAway
@@ -224,7 +224,8 @@ class LocalNodes(Deployment):
             fences.finish_upgrade(database, settings)
 
     def prepare_to_serve(self, settings: Settings) -> None:
-        """Note that a managed installation has data here. A trial says that it is one."""
+        """Make resumed data safe, and note that a managed installation has data here. A trial says that it is one."""
+        resumed_data.make_safe_if_marked(settings, self._nodes)
         if trials.is_here():
             local_nodes.say(f"{trials.NOTICE}. It sends nothing, and makes no backups. `make reset` deletes it.")
         if settings.store_address:

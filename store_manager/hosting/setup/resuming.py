@@ -6,14 +6,16 @@ import click
 
 from store_manager import machine_files
 from store_manager.hosting.high_availability import discovery, member_state
+from store_manager.hosting.run import resumed_data
 from store_manager.hosting.setup import restore_step
+from store_manager.hosting.system import version_switch
 from store_manager.maintenance.backups import generations, marks
 from store_manager.maintenance.node_files.errors import DataDamaged
 from store_manager.services.system import alarms
 from store_manager.settings import load
 
 
-def resume(*, yes: bool) -> None:
+def resume(*, yes: bool, keep_keys: bool) -> None:
     """Begin a generation above the one that has stopped this machine, or has raised its alarm."""
     settings, membership = load(), member_state.find()
     if (membership and not membership.has_node) or alarms.is_open(DataDamaged.code):
@@ -30,12 +32,25 @@ def resume(*, yes: bool) -> None:
             "This machine needs one of its two partners to sell. They follow it when they start. If both are "
             "lost, keep this store stopped, and run `store-manager machines rescue FILE` next."
         )
+    if not keep_keys:
+        click.echo("All access keys, devices and PINs are revoked. To keep those of this machine, add --keep-keys.")
     if not yes:
         click.confirm("Resume the shop here?", abort=True)
+    resumed_data.mark(keep_keys=keep_keys)
     generations.begin(
         settings.cassandra_keyspace, restore_step.list_backup_files(settings), [discovery.read_superseding_time()]
     )
     machine_files.SUPERSEDED.delete()
     alarms.end(settings, marks.ALARM)
-    then = "Start the store, unless it starts by itself" if is_stopped else "The store backs up within five minutes"
-    click.echo(f"The shop is resumed as a newer generation. {then}.")
+    if not is_stopped:
+        _restart_store()
+    click.echo("The shop is resumed as a newer generation. Start the store, unless it starts by itself.")
+
+
+def _restart_store() -> None:
+    """Pause a store that has gone on selling, because only a start makes its data safe."""
+    version_switch.WORK.mkdir(exist_ok=True)
+    version_switch.PAUSE.touch()
+    with version_switch.locking(version_switch.PAUSE):
+        if not version_switch.await_pause():
+            raise click.ClickException("The shop is resumed, but its store did not pause. Restart it.")

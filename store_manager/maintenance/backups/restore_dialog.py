@@ -17,7 +17,6 @@ from store_manager.maintenance.backups.files import OpenBackup
 from store_manager.settings import load, trials
 from store_manager.utils import prompts
 from store_manager.utils.progress import showing_rows
-from store_manager.utils.prompts import Questions
 
 if TYPE_CHECKING:
     from contextlib import AbstractContextManager
@@ -73,12 +72,12 @@ def read_key(key: Path | None) -> bytes:
 
 
 def ask_for_key() -> bytes:
-    """Ask until a secret key is typed. The terminal shows it, because nobody types 74 characters unseen."""
+    """Ask until a secret key is typed. It leaves the screen once it is accepted."""
 
     def check(typed: str) -> str:
         return str(encryption.parse_secret_keys("".join(typed.split()).encode())[0])
 
-    return Questions(is_asking=True).text("The backup's secret key", parse=check).encode()
+    return prompts.ask_privately("The backup's secret key", check).encode()
 
 
 def describe_backup(planned: restoring.Restore) -> None:
@@ -105,30 +104,11 @@ def carry_out(
     if skip:
         click.echo(f"These were left out: {', '.join(skip)}")
     if not trials.is_here():
-        _advise(restored, settings, _began(planned), keep_keys=keep_keys)
+        click.echo("\n".join(restored.told))
+        click.echo(f"Enter all other changes since {_began(planned)} again")
     for finding in restored.wrong[:MAX_SHOWN]:
         click.echo(f"{finding.code} {finding.where}: {finding.what}", err=True)
     if restored.wrong:
         raise click.ClickException(
             "The store is restored, but the audit found errors. `store-manager audit` lists them"
         )
-
-
-def _advise(restored: restoring.Restored, settings: Settings, began: str, *, keep_keys: bool) -> None:
-    names = ", ".join(sorted({f"{key.name} ({key.role or 'device'})" for key in restored.keys}))
-    is_shop = bool(settings.store_address)  # its start shows a link for the owner
-    if names and keep_keys:
-        click.echo(f"These access keys are valid, even if they were revoked after {began}: {names}")
-    elif names:
-        how = "in the back office, under Staff and devices" if is_shop else "with `store-manager keys create`"
-        click.echo(f"These access keys were revoked: {names}. Create new ones {how}")
-    people = ", ".join(f"{member.name} ({member.role})" for member in restored.staff)
-    if people and keep_keys:
-        click.echo(f"These people have their PINs and recovery codes of {began}, even if they have left: {people}")
-    elif people:
-        how = "the QR code that the store shows when it starts" if is_shop else "`store-manager keys link`"
-        click.echo(f"These people have no PIN now: {people}. Sign in by {how}, and set new ones")
-    click.echo("E-mail is paused. Unless this is a trial, an owner resumes it in the back office, under E-mail")
-    click.echo("Sign in at each till, then apply the tills' records in the back office, under After a restore")
-    click.echo(f"Enter all other changes since {began} again, and delete the customers who were deleted since")
-    click.echo("Invoices and credit notes that were issued since are lost: keep your own copies")

@@ -24,17 +24,16 @@ from store_manager.errors import OutcomeUnknown
 from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
-from store_manager.maintenance.backups import files, rolling_forward, tables, undeclared_data
+from store_manager.maintenance.backups import files, rolling_forward, tables, undeclared_data, ways_back
 from store_manager.maintenance.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
 from store_manager.models import Valuation
 from store_manager.schema import fences, migrations, syncs
 from store_manager.schema.own_tables import NOT_NEEDED
 from store_manager.schema.runner import SyncOptions
-from store_manager.services.access import callers, keys, staff
+from store_manager.services.access import callers
 from store_manager.services.events import watermark
-from store_manager.services.system import backup_records, restores, upgrades
+from store_manager.services.system import backup_records, upgrades
 from store_manager.services.system.backup_records import RESTORING
-from store_manager.services.till_records import uploads
 from store_manager.utils.clock_records import to_moment
 
 if TYPE_CHECKING:
@@ -42,7 +41,6 @@ if TYPE_CHECKING:
 
     from store_manager.database.connections import Database
     from store_manager.database.statements import BatchPart
-    from store_manager.models import AccessKey, StaffMember
     from store_manager.settings import Settings
 
 MAX_BATCH_BYTES = 16_000
@@ -59,10 +57,9 @@ BOOKINGS = ("orders", "stocks")
 
 @dataclass(frozen=True)
 class Restored:
-    """The keys and the people that had access in the backup, and what the audit could not repair."""
+    """What to tell the operator, and what the audit could not repair."""
 
-    keys: list[AccessKey]
-    staff: list[StaffMember]
+    told: list[str]
     wrong: list[Finding]
 
 
@@ -93,7 +90,7 @@ class Restore:
     def run(
         self, on_progress: Callable[[str, int], object], *, keep_keys: bool = False, confirmed: Collection[str] = ()
     ) -> Restored:
-        """Create the tables, write the rows, run later migrations, finish the upgrade, roll forward, and audit."""
+        """Create the tables, write the rows, run later migrations, finish the upgrade, roll forward, and make safe."""
         began_at = datetime.fromisoformat(self.manifest.began_at)
         options = SyncOptions(confirmed=confirmed, servers_stopped=self._servers_stopped, restored_until=began_at)
         on_progress("tables", 0)
@@ -113,20 +110,18 @@ class Restore:
         with callers.as_service():
             rolling_forward.outdate_sums(self.manifest.sold_at, self.manifest.booked_at)
             rolling_forward.roll_forward(map(UUID, self.manifest.recent_orders))
-            valid = [key for key in keys.list_all() if key.revoked_at is None and key.ends_at > clocks.now()]
-            for key in () if keep_keys else valid:
-                keys.revoke(key)
-            members = [member for member in staff.list_all() if member.has_pin]
-            if not keep_keys:
-                staff.clear_secrets()
         if (latest := max(began_at, watermark.find_time() or began_at)) > clocks.now() + clocks.USUAL_SKEW:
             clock_reset.reset_derived_data(self._database, latest)
-        wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
+        wrong: list[Finding] = []
+
+        def repair() -> None:
+            wrong.extend(_repair(on_progress) and _repair(on_progress))  # a repair may have needed a later one
+
+        places = [str(self.backup)]
+        told = ways_back.make_safe(self._settings, began_at, keep_keys=keep_keys, places=places, repair=repair)
         backup_records.record_backup(began_at, str(self.backup))
-        restores.record(began_at)
-        uploads.await_tills()
         metadata_rows.record(RESTORING, "")
-        return Restored(valid, members, wrong)
+        return Restored(told, wrong)
 
     def _require_paid_costs(self, skipped: set[str]) -> set[str]:
         """Refuse what an older release has saved of an upgraded store. Return the other `skipped` names."""

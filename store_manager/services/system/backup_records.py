@@ -126,8 +126,13 @@ def is_restoring() -> bool:
 
 
 def require_finished_restore() -> None:
-    """Raise `DatabaseUnavailable` while the keyspace has only a part of a backup."""
+    """Raise `DatabaseUnavailable` while the keyspace has only a part of a backup, or a snapshot that is not safe."""
     if is_restoring():
         raise DatabaseUnavailable(
             "A restore has not finished. If it was interrupted, run `store-manager restore` again"
+        )
+    if metadata_rows.has_snapshot_mark():
+        raise DatabaseUnavailable(
+            "The restore of a snapshot has not finished. When its files are back, run "
+            "`store-manager restore-snapshot finish`"
         )

@@ -81,8 +81,6 @@ def story(database, settings, cassandra, tmp_path_factory):
 
     with spare_keyspace(database, settings, cassandra) as restored, used(restored):
         seen.output = backups.run(restored, "restore", first.address, "--yes")
-        found = ending_lists.read(settings, [first.address])
-        seen.output += "\n".join(ending_lists.describe(found, ending_lists.apply(found)))
         seen.at_once = find_tables_with(database, WORD), is_accepted(office, seen.old_card)
         till.post("/restore/uploads", {"records": till.records, "till": "front"})
         while office.post("/restore/applications")["waiting"]:

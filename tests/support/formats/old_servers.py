@@ -9,12 +9,14 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import requests
+from werkzeug import Request, Response
 
 from tests.support.formats.releases import COMMITS
 from tests.support.waiting import PATIENCE_S, until
 
 ROOT = Path(__file__).parents[3]
 VENDOR = "store_manager/web/static/vendor"
+HOP_HEADERS = {"connection", "content-encoding", "content-length", "date", "server", "transfer-encoding"}
 SETTINGS = ("port", "keyspace", "replication_factor", "read_timeout_s", "write_timeout_s", "conditional_timeout_s")
 
 
@@ -80,3 +82,26 @@ class OldRelease:
     def send(self, method, path, data=None, headers=None):
         headers = (headers or {}) | ({"Content-Type": "application/json"} if data else {})
         return self._session.request(method, self.address + path, data=data, headers=headers, timeout=PATIENCE_S)
+
+
+def as_application(server):
+    @Request.application
+    def forward(request):
+        response = server.send(request.method, request.full_path, request.get_data(), dict(request.headers))
+        headers = {name: value for name, value in response.headers.items() if name.lower() not in HOP_HEADERS}
+        return Response(response.content, response.status_code, headers)
+
+    return forward
+
+
+@contextmanager
+def previous_release(database, settings, folder):
+    """Version 1.5.0, which can serve the tests' store while that has the table which the upgrade drops."""
+    table = f"{settings.cassandra_keyspace}.words"
+    columns = "kind text, shard tinyint, beginning text, position text, key uuid"
+    key = "PRIMARY KEY ((kind, shard), beginning, position)"
+    database.raw.execute(f"CREATE TABLE IF NOT EXISTS {table} ({columns}, {key})", timeout=300)
+    try:
+        yield OldRelease("1.5.0", folder, settings)
+    finally:
+        database.raw.execute(f"DROP TABLE {table}", timeout=300)

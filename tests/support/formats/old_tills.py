@@ -9,8 +9,8 @@ from tests.support.browser.browsers import HEADLESS_SHELL, served, start_chrome
 from tests.support.browser.page_driver import Visitor
 from tests.support.browser.sites import Line, Site
 from tests.support.formats import browser_storage
+from tests.support.formats.old_servers import HOP_HEADERS
 
-HOP_HEADERS = {"connection", "content-encoding", "content-length", "date", "server", "transfer-encoding"}
 SALES = 2
 
 

@@ -12,12 +12,14 @@ from click.testing import CliRunner
 
 from store_manager import clocks, machine_files
 from store_manager.cli import main
+from store_manager.database import connections
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import discovery, member_state
 from store_manager.hosting.network import owner_links
 from store_manager.hosting.run import startup
+from store_manager.hosting.run.deployments import LocalNodes
 from store_manager.hosting.setup import launcher
-from store_manager.maintenance.backups import dated_backups, generations, marks, storages
+from store_manager.maintenance.backups import dated_backups, generations, marks, storages, ways_back
 from store_manager.services.events import http_sender
 from store_manager.services.system import alarms
 from store_manager.settings import load, trials
@@ -160,14 +162,22 @@ def test_a_single_machine_stops_only_for_a_later_restore_that_its_root_has_signe
         pytest.fail("it has started")
 
 
-def test_a_superseded_machine_resumes_above_the_restore_that_stopped_it(hear):
+def test_a_superseded_machine_resumes_above_the_restore_that_stopped_it(hear, monkeypatch):
     assert "Nothing was changed" in type_command("machines", "resume", "--yes").output
     assert hear("2090-01-01T00:00:00")
     machine_files.ALARM.named("DATA_DAMAGED").write("")
     assert "no sound data" in type_command("machines", "resume", "--yes").output
     alarms.discard("DATA_DAMAGED")
     assert type_command("machines", "resume", typed="n\n").exit_code == 1
-    assert type_command("machines", "resume", "--yes").exit_code == 0
+    machine_files.SHOP.named(1).path.mkdir(exist_ok=True)
+    assert type_command("machines", "resume", "--yes", "--keep-keys").exit_code == 0
+    monkeypatch.setattr(connections, "connect", Mock())
+    monkeypatch.setattr(ways_back, "make_safe", step := Mock(side_effect=[InterruptedError, []]))
+    with pytest.raises(InterruptedError):
+        LocalNodes(1).prepare_to_serve(load())
+    for _ in range(2):  # the next start repeats the step, and the one after it does not
+        LocalNodes(1).prepare_to_serve(load())
+    assert [call.kwargs for call in step.call_args_list] == [{"keep_keys": True}] * 2
     assert (hear("2090-01-01T00:00:00"), member_state.describe_supersession()) == (False, None)
     assert generations.find_unrecorded().id > FUTURE
 

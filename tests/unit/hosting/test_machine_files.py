@@ -68,6 +68,7 @@ RELEASED_PATHS = {
     "CLUSTER_RECORD": ".lab/store-{}/cluster.json",
     "CLUSTER_LOCK": ".lab/store-{}/.lock",
     "NO_SALES": ".lab/store-{}/no-sales",
+    "RESUMED": ".lab/store-{}/resumed",
     "CLOCK": ".lab/store-{}/clock",
     "REWRITING": ".lab/store-{}/rewriting",
     "REWRITTEN_ROWS": ".lab/store-{}/rewriting/rows.gz",

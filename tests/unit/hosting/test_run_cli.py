@@ -147,7 +147,7 @@ def test_the_options_of_run_choose_its_steps(steps, options, taken, confirmed):
 def test_a_restore_gets_the_backup_its_key_and_the_operator_s_choices(home, monkeypatch, command, options, chosen):
     restore = MagicMock()
     restore.return_value.manifest = files.Manifest("store", "2026-01-01T00:00:00")
-    restore.return_value.run.return_value = restoring.Restored(keys=[], staff=[], wrong=[])
+    restore.return_value.run.return_value = restoring.Restored(told=[], wrong=[])
     monkeypatch.setattr(restoring, "Restore", restore)
     monkeypatch.setattr(fetching, "fetch", lambda address, _, read_key, _choose: nullcontext((address, read_key())))
     monkeypatch.setattr(files, "verify", Mock())

@@ -1,4 +1,4 @@
-"""`make upgrade` with real git, make, files and locks. A toy stands in for the store."""
+"""`make upgrade` and `make rollback` with real git, make, files and locks. A toy stands in for the store."""
 
 import itertools
 import os
@@ -14,9 +14,10 @@ from click.testing import CliRunner
 
 from store_manager import clocks
 from store_manager.cli import main
+from store_manager.errors import DatabaseUnavailable
 from store_manager.hosting.run import data_copies
 from store_manager.hosting.system import version_switch
-from store_manager.hosting.upgrade import self_upgrade, trial_run
+from store_manager.hosting.upgrade import self_rollback, self_upgrade, trial_run
 from store_manager.utils import clock_records
 from tests.support.waiting import eventually
 
@@ -295,3 +296,82 @@ def test_the_checked_copy_has_no_compaction_log_that_names_the_shops_files(endin
     publish("2", finds='$(ls "$LAB_HOME/store-1/node1/data/table")')
     assert f"New findings: 1\n  {kept}\n" in make_upgrade(1)
     assert len(list(table.iterdir())) == 3
+
+
+STEP = """\
+#!/bin/sh
+case $4 in download) exit;; check) exec touch "$LAB_HOME/findings";; esac
+echo " made safe by $(cat "$PYTHONPATH/version"): $3" >> "$LAB_HOME/store-1/sales"
+"""
+
+
+def upgrade_and_sell(monkeypatch):
+    """Go to version 2, whose step notes its request in the data, and on to 3. The toy's data can't be counted."""
+
+    def read_nothing(*_):
+        raise DatabaseUnavailable("No node responds.")
+
+    monkeypatch.setattr(self_rollback, "_reading", read_nothing)
+    Path("../origin", self_rollback.STEP).parent.mkdir(parents=True, exist_ok=True)
+    publish("2", python=STEP, **{str(self_rollback.STEP): ""})
+    make_upgrade()
+    publish("3")
+    make_upgrade()
+    SALES.write_text("sale, and a later one")
+
+
+def make_rollback(*options, typed="y\n", status=0):
+    if version_switch.UNFINISHED.exists():
+        return subprocess.check_output([sys.executable, "-IS", version_switch.UNFINISHED])
+    result = CliRunner().invoke(main, ["rollback", *options], input=typed, catch_exceptions=False)
+    assert result.exit_code == status, result.output
+    return result.output
+
+
+@pytest.mark.parametrize(("options", "keeps_keys"), [((), "false"), (("--yes", "--keep-keys"), "true")])
+def test_a_rollback_asks_and_lets_the_former_version_make_its_data_safe(monkeypatch, options, keeps_keys):
+    assert "no upgrade to take back" in make_rollback(status=1)
+    upgrade_and_sell(monkeypatch)
+    assert "can't be counted: No node responds." in make_rollback(typed="n\n", status=1)
+    assert (read_version(), SALES.read_text()) == ("3", "sale, and a later one")
+
+    make_rollback(*options, typed="" if options else "y\n")
+    assert (read_version(), SALES.read_text().partition(":")[0]) == ("2", "sale made safe by 2")
+    assert f'"keep_keys": {keeps_keys}' in SALES.read_text()
+    assert [path.read_text() for path in Path(".lab").glob("store-1.until-*/sales")] == ["sale, and a later one"]
+    assert "no upgrade to take back" in make_rollback(status=1)
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        ("echo >> python", "changes of its own"),
+        ("rm -r .lab/copy-*", "is gone"),
+        ("rm -rf .git", "Only the git clone"),
+        ("git update-ref refs/before-upgrade HEAD~2", "too old"),
+        ("echo 'exit 1' >> .upgrade/before/.venv/bin/python", "could not prepare its data"),
+    ],
+)
+def test_a_rollback_that_meets_an_obstacle_changes_nothing(monkeypatch, command, message):
+    upgrade_and_sell(monkeypatch)
+    subprocess.run(command, shell=True, check=True)
+    assert message in make_rollback(status=1)
+    assert (read_version(), SALES.read_text()) == ("3", "sale, and a later one")
+
+
+@pytest.mark.slow
+def test_a_killed_rollback_leaves_the_new_version_or_the_safe_old_data(monkeypatch):
+    upgrade_and_sell(monkeypatch)
+    for step in itertools.count():
+        with killed_at(step):
+            make_rollback()
+        if version_switch.UNFINISHED.exists():
+            break
+        assert (read_version(), SALES.read_text()) == ("3", "sale, and a later one")
+    for later_step in itertools.count():  # no store starts while the switch is unfinished
+        with killed_at(later_step) as refused:
+            version_switch._finish()
+        if not refused:
+            break
+    assert (read_version(), SALES.read_text().count("made safe")) == ("2", 1)
+    assert [path.read_text() for path in Path(".lab").glob("store-1.until-*/sales")] == ["sale, and a later one"]
