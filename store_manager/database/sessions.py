@@ -116,7 +116,7 @@ class PreparingSession:
         self.raw = raw
         self.keyspace = ""
         self.prepared_late: deque[str] = deque(maxlen=100)
-        self.work_notes = WorkNotes(self)
+        self.work_notes = WorkNotes(self.execute_batch)
         self.patience: Patience | None = None
         """Set by a command that rather waits for a busy node than fails."""
         self._serial_level = serial_consistency

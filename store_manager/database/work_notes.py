@@ -22,9 +22,9 @@ from store_manager.database.statements import Statement
 from store_manager.errors import StoreError
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
 
-    from store_manager.database.sessions import PreparingSession
+    from store_manager.database.statements import BatchPart
 
 NOTE_EVERY = timedelta(seconds=10)
 
@@ -55,8 +55,8 @@ _FIND = Statement("SELECT value FROM {keyspace}.store_facts WHERE name = ?")
 class WorkNotes:
     """The notes that one session has written."""
 
-    def __init__(self, session: PreparingSession) -> None:
-        self._session = session
+    def __init__(self, send_batch: Callable[[list[BatchPart]], object]) -> None:
+        self._send_batch = send_batch
         self._noted_at: dict[str, datetime] = {}
 
     def note_statements(self, texts: Iterable[str]) -> None:
@@ -81,7 +81,7 @@ class WorkNotes:
         parts = [(_WRITE, [_name_of(table), now.isoformat()]) for table in (ANY_TABLE, *due)]
         apart = context.statements(outcome=None, resends=None, stats=None, traced=None)
         with suppress(StoreError), apart, deferring():
-            self._session.execute_batch(parts)
+            self._send_batch(parts)
             self._noted_at |= dict.fromkeys(due, now)
 
 

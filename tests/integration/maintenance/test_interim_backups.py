@@ -69,7 +69,7 @@ class Place:
 @pytest.fixture
 def place(database, settings, tmp_path, monkeypatch, travel):
     monkeypatch.setattr(work_notes, "is_enabled", True)
-    monkeypatch.setattr(database.session, "work_notes", work_notes.WorkNotes(database.session))
+    monkeypatch.setattr(database.session, "work_notes", work_notes.WorkNotes(database.session.execute_batch))
     monkeypatch.setattr(saving, "MARGIN_S", 0)
     shops.new_product()
     return Place(database, settings, tmp_path, travel)
