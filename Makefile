@@ -129,8 +129,12 @@ bench-http: $(INSTALLED)  ## Measure the CPU time of each call, beside two small
 	@$(BIN)/python -m benchmarks.http_cost $(ARGS)
 
 .PHONY: bench-peers
-bench-peers: $(INSTALLED) $(if $(filter --stores-only,$(ARGS)),,$(PEERS)/python/.installed $(PEERS)/vendure/.installed)  ## Measure the store beside version 1.4.0, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
+bench-peers: $(INSTALLED) $(if $(filter --stores-only,$(ARGS)),,$(PEERS)/python/.installed $(PEERS)/vendure/.installed)  ## Measure the store beside version 1.5.0, Vendure and bare Flask (needs PostgreSQL and npm; ARGS=--short)
 	@$(BIN)/python -m benchmarks.comparison $(ARGS)
+
+.PHONY: bench-width
+bench-width: $(INSTALLED)  ## Time every operation, command and page in a small and a large shop (needs Chromium; ARGS="backup restore audit")
+	@$(BIN)/python -m benchmarks.width $(ARGS)
 
 .PHONY: bench-scale
 bench-scale: $(INSTALLED)  ## Count the work of the busiest of 3, 6 and 9 nodes for each sale, and plot it (ARGS="--nodes 3,4 --sales 20")
