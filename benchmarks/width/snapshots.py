@@ -1,7 +1,7 @@
 """Keeps each shop as the files of a stopped node, in the user's cache folder, and starts throw-away copies of it.
 
 Each version of the code has its own snapshots, which its own services have written. Those of this checkout follow its
-changes: every copy gets a schema sync and the background jobs, and replaces the snapshot if that took long. A shop
+changes: every copy gets a schema sync and the background jobs, and replaces the snapshot if that was costly. A shop
 whose last sale is over `MAX_AGE_DAYS` old is written again, because pages and reports show the latest days.
 """
 
@@ -38,7 +38,7 @@ NETWORK, HEAP_MB = "127.0.14", 1024
 MAX_AGE_DAYS = 6
 """With more, `Shop.open_month` might close by itself."""
 
-MAX_CATCH_UP_S = 45.0
+MAX_CATCH_UP_CPU_S = 20.0
 POLL_S = 1.0
 PATIENCE = {
     **{f"CASSANDRA_{name}_S": "50" for name in ("CONNECT_TIMEOUT", "READ_TIMEOUT", "WRITE_TIMEOUT", "HEARTBEAT")},
@@ -97,7 +97,7 @@ def open_copy(size: str, checkout: Path = checkouts.ROOT, *, network: str = NETW
                     _write(size, checkout, cluster, settings)
                     _keep(cluster, settings, snapshot)
             cluster.up()
-            if _bring_forward(checkout, directory, settings) > MAX_CATCH_UP_S:
+            if _bring_forward(checkout, directory, settings) > MAX_CATCH_UP_CPU_S:
                 with _lock(snapshot):
                     _keep(cluster, settings, snapshot)
                 cluster.up()
@@ -138,11 +138,11 @@ def _write(size: str, checkout: Path, cluster: Cluster, settings: Settings) -> N
 
 
 def _bring_forward(checkout: Path, home: Path, settings: Settings) -> float:
-    """Sync the schema, let the background jobs catch up, and return how many seconds that took."""
-    began_s = time.monotonic()
+    """Sync the schema, let the background jobs catch up, and return the seconds of CPU time that they used."""
+    before_s = os.times().children_user
     _run(_isolate(checkout, home, CLI), settings, "schema", "sync")
     _run(_isolate(checkout, home, _call_story("catch_up")), settings)
-    return time.monotonic() - began_s
+    return os.times().children_user - before_s
 
 
 def _keep(cluster: Cluster, settings: Settings, snapshot: Path) -> None:
