@@ -165,7 +165,8 @@ class Schedule:
         """Return how long the last backup took, unless that was a full one and the next is an increment."""
         if not saving.is_possible(database):
             return timedelta(0)
-        last = chains.find_last(database, self.target, existing)
-        if last and (dated_backups.number_of(last.last_file) or chains.find_base(database, self.target, existing)):
+        target = self.target.with_confirmed_key()
+        last = chains.find_last(database, target, existing)
+        if last and (dated_backups.number_of(last.last_file) or chains.find_base(database, target, existing)):
             return timedelta(seconds=last.duration_s)
         return backup_records.find_duration()

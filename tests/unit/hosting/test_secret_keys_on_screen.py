@@ -61,6 +61,14 @@ class Terminal:
         return re.sub(f"{re.escape(TO_SECOND_SCREEN)}.*?{re.escape(TO_FIRST_SCREEN)}", "", self.sent, flags=re.DOTALL)
 
 
+@pytest.mark.parametrize(("kind", "is_seen"), [("xterm", True), ("dumb", False)])
+def test_a_restore_shows_the_typed_key_only_where_it_can_erase_it(tmp_path, kind, is_seen):
+    with Terminal(RESTORE, tmp_path, kind) as terminal:
+        terminal.answer("secret key:", SECRET)
+        terminal.read("74 typed")
+    assert (SECRET in terminal.sent, SECRET in terminal.remaining) == (is_seen, False)
+
+
 def test_a_new_key_is_erased_before_its_copy_is_asked_for(tmp_path):
     with Terminal(NEW_KEY, tmp_path) as terminal:
         terminal.answer("Press Enter", "")
