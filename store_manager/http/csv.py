@@ -83,11 +83,8 @@ def respond(representation: Representation, content: dict[str, Any]) -> Table:
     columns = sorted(names, key=lambda name: last.index(name) if name in last else -1)
     writer = csv.writer(text)
     writer.writerow(columns)
-    amounts = (name for name, field in representation.model.items() if isinstance(field, MoneyField))
-    totals = {name for name in amounts if columns.count(name) == 1}  # an entry's field hides one of the same name
-    for number, row in enumerate(_list_rows(representation.model, representation.rows, content)):
-        # A report's own amounts stand only in its first row, so that the sum of their column is right.
-        writer.writerow(None if number and name in totals else row.get(name) for name in columns)
+    for row in _list_rows(representation.model, representation.rows, content):
+        writer.writerow(row.get(name) for name in columns)
     response = Table((BYTE_ORDER_MARK + text.getvalue()).encode(), content_type=f"{MEDIA_TYPE}; charset=utf-8")
     response.next_cursor = content.get(NEXT)
     if response.next_cursor is not None:
@@ -111,7 +108,10 @@ def _prefix_inside(name: str, prefix: str | None) -> str:
 def _list_rows(
     fields: Fields, rows: tuple[str, ...], content: dict[str, Any], prefix: str | None = None
 ) -> Iterator[dict[str, Any]]:
-    """Yield the cells by column for each item of the innermost list, with the values of what contains it repeated."""
+    """Yield the cells by column for each item of the innermost list, with the values of what contains it repeated.
+
+    The amounts of a report or an order stand only in its first row, so that the sum of their column is right.
+    """
     inner, start = rows[0] if rows else "", prefix or ""
     cells = {
         start + name: _write_cell(fields[name], value)
@@ -119,9 +119,12 @@ def _list_rows(
         if value is not None and name != inner
     }
     if content.get(inner):
+        amounts = {start + name for name, field in fields.items() if isinstance(field, MoneyField)}
+        repeated = {name: cell for name, cell in cells.items() if name not in amounts}
         for item in content[inner]:
             for row in _list_rows(fields[inner].container.model, rows[1:], item, _prefix_inside(inner, prefix)):
                 yield cells | row
+                cells = repeated
     elif prefix is not None or inner not in fields or any(isinstance(one, MoneyField) for one in fields.values()):
         yield cells  # an entry without lines still has a row, and so has a report with totals of its own
 

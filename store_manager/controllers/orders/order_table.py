@@ -41,7 +41,7 @@ def of_orders(order: Representation) -> Representation:
     return_cell = _pick(returned, "at", "by", "refund", "note") | {
         "items": _narrow(returned["items"], "product_id", "quantity", "restock")
     }
-    fields = _pick(order.model, *_HEAD, "waiting", "has_address") | {
+    fields = _pick(order.model, *_HEAD, "waiting", "has_address", "paid_back") | {
         "lines": _narrow(order.model["lines"], *_LINE),
         "returns": restx.List(restx.Nested(return_cell), attribute=order.model["returns"].attribute),
         "day": DayField(attribute=_day_of),
@@ -49,7 +49,7 @@ def of_orders(order: Representation) -> Representation:
     table = page_of("OrderTable", "orders", Representation("OrderRows", fields), lines="lines")
     table.complete = lambda page: Page(waiting.mark(page.items), page.next)
     table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per", "location")
-    table.last_columns += ("reference", "paid", "due", "lines.note", "waiting", "has_address")
+    table.last_columns += ("reference", "paid", "due", "lines.note", "waiting", "has_address", "paid_back")
     return table
 
 

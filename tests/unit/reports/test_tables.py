@@ -85,14 +85,16 @@ def test_an_empty_page_has_a_header_and_no_next_one(client: Any, monkeypatch: py
     assert response.data.count(b"\r\n") == 1
 
 
-def test_an_order_has_a_row_for_each_line(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_order_has_a_row_for_each_line_and_its_amounts_once(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     second = OrderRow(**vars(ROW) | {"line": 1, "sku": "K", "total": Decimal(-5)})
-    serve_orders(monkeypatch, Page([Order((ROW, second))], None))
+    serve_orders(monkeypatch, Page([Order((ROW, second)), ORDER], None))
     found = rows_of(client.get("/orders", headers=CSV))
     assert [(row["order_id"], row["total"], row["lines.sku"], row["lines.total"]) for row in found] == [
         (str(ROW.order_id), "59.98", "A", "59.98"),
-        (str(ROW.order_id), "59.98", "K", "-5.00"),
+        (str(ROW.order_id), "", "K", "-5.00"),
+        (str(ROW.order_id), "59.98", "A", "59.98"),
     ]
+    assert [row["paid_back"] for row in found] == ["0.00", "", "0.00"]
     assert {row["history"] for row in found} == {"CONFIRMED 2026-11-22T12:00:00.000Z"}
 
 
