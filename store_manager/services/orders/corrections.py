@@ -21,7 +21,7 @@ from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import bookings, excess, methods, shifts
 from store_manager.services.money.balance_kinds import KINDS
-from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
+from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling, unpaid_loads
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import upgrades
@@ -297,10 +297,11 @@ def flag_wrong_clock(order_id: UUID) -> None:
             settling.ensure_settled(order)
 
 
-def clear_flags(order_id: UUID, note: str | None = None) -> Order:
+def clear_flags(order_id: UUID, note: str | None = None, *, release_loads: bool = False) -> Order:
     """Record who has dealt with the flags of a sale; they stay in the order. Raises as `lifecycle.advance`.
 
-    The same write charges the customer's account with what was past its limit.
+    The same write charges the customer's account with what was past its limit. A review also releases the unpaid
+    loads of gift cards, so a sale with such a load needs `release_loads`.
     """
 
     def step(order: Order) -> Order | None:
@@ -310,6 +311,11 @@ def clear_flags(order_id: UUID, note: str | None = None) -> Order:
             return order
         if known or not order.terms.flags:
             raise OrderStateConflict("The order has no flags to clear.", order_status=order.head.status)
+        if not release_loads and (held := unpaid_loads.read_still_held(order)):
+            raise OrderStateConflict(
+                f"The sale has loaded {held} onto gift cards without payment. Void that, or send `release_loads`.",
+                order_status=order.head.status,
+            )
         with lifecycle.changing(order, review.at, change_log.additions_of_order(order_id, review.at, review.by)):
             terms, charges = replace(order.terms, review=review), _plan_charges(order)
             if charges:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.order_money import Flag, FlagKind
 from store_manager.money import ZERO
-from store_manager.services.money import methods
+from store_manager.services.money import gift_cards, methods
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -51,3 +51,13 @@ def held_of(order: Order, line: int) -> Decimal:
     """Return the part of a line's load that was not paid."""
     flags = (one for one in order.terms.flags if (one.kind, one.line) == (FlagKind.UNPAID_LOAD, line))
     return sum((Decimal(one.expected or 0) - Decimal(one.actual or 0) for one in flags), ZERO)
+
+
+def read_still_held(order: Order) -> Decimal:
+    """Return what a review would release: the unpaid parts of the loads, less what was voided."""
+    loads = [line for line in order.present_lines if held_of(order, line.row.line)]
+    unpaid = sum((held_of(order, line.row.line) for line in loads), ZERO)
+    card_ids = {line.pricing.card_id for line in loads if line.pricing.card_id}
+    operations = (one for card_id in card_ids for one in gift_cards.history(card_id))
+    changes = (one.held or ZERO for one in operations if one.order_id == order.head.order_id)
+    return unpaid + sum((change for change in changes if change < 0), ZERO)

@@ -82,7 +82,7 @@ def test_what_an_offline_sale_loads_without_payment_waits_for_the_review(counter
     sell(counter, {"gift_card": card["code"], "amount": 110}, quantity=11, status=409)
     counter.post(f"/gift-cards/{card['card_id']}/payouts", CASH | {"amount": 110}, status=409)
     assert audit(card, sale) == []
-    on(counter, sale, "review")
+    on(counter, sale, "review", {"release_loads": True})
     assert state(counter, card) == ["500.00", "0.00"]
     counter.post(f"/gift-cards/{card['card_id']}/voids", {"order_id": sale["order_id"]}, status=409)
     assert books.owed() == [500, 0]
@@ -112,7 +112,7 @@ def test_a_restore_holds_or_releases_a_load_that_the_copy_of_the_card_lacks(
         planted.setattr(gift_cards, "credit", lambda *_: None)
         sale = sell(counter, CASH | {"amount": 20}, quantity=0, **load(card, 500), **offline())
         if is_reviewed:
-            on(counter, sale, "review")
+            on(counter, sale, "review", {"release_loads": True})
     assert {one.code for one in audit(sale)} == {"CARD_OPERATION_WRONG"}
 
     roll_forward([UUID(sale["order_id"])] * 2)

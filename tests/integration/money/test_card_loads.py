@@ -69,9 +69,21 @@ def test_a_clerks_offline_load_with_a_payment_that_nobody_can_check_waits_for_th
         sale = till.post("/sales", json=load(code, 200, payment) | {"items": counter.items(2)} | offline()).json
         assert state(till, code) == ["0.00", "200.00"], payment
         assert [one["actual"] for one in sale["flags"]] == ["220.00", "0.00"]
-        team.owner.post(f"/orders/{sale['order_id']}/review")
+        review = f"/orders/{sale['order_id']}/review"
+        refusal = team.owner.post(review).json
+        assert (refusal["code"], "200.00" in refusal["detail"]) == ("ORDER_STATE_CONFLICT", True)
+        assert state(till, code) == ["0.00", "200.00"]
+        team.owner.post(review, json={"release_loads": True})
         assert state(till, code) == ["200.00", "0.00"]
     assert till.post("/sales", json={"items": counter.items(), "payments": [{}]} | offline()).json["flags"] == []
+
+
+def test_a_review_needs_no_release_once_the_unpaid_load_is_voided(counter):
+    card = counter.post("/gift-cards")
+    sale = counter.post("/sales", load(card["code"], 200, CASH | {"amount": 20}) | offline())
+    counter.post(f"/orders/{sale['order_id']}/review", status=409)
+    counter.post(f"/gift-cards/{card['card_id']}/voids", {"order_id": sale["order_id"]})
+    assert counter.post(f"/orders/{sale['order_id']}/review")["reviews"]
 
 
 def test_only_a_sale_loads_a_card(counter):

@@ -62,7 +62,7 @@ def test_a_void_empties_a_card_whose_load_a_colleague_releases_meanwhile(api, mo
     with monkeypatch.context() as planted:
         as_clerk(planted)
         sale = sell_offline(api, gift_cards=[{"code": code, "amount": 500}], payments=[])
-    before(voids, "_void_held", lambda: corrections.clear_flags(UUID(sale["order_id"])))
+    before(voids, "_void_held", lambda: corrections.clear_flags(UUID(sale["order_id"]), release_loads=True))
     voided = api.call("POST", f"/gift-cards/{card.card_id}/voids")
     assert pick(voided, "balance held") == ("0.00", "0.00")
     assert audit(sale, voided) == []

@@ -187,7 +187,14 @@ def flagged_sale(shop):
 @case("clear_flags")
 def clear_flags(shop):
     url = flagged_sale(shop)
-    return Call(f"{url}/review", {}, {"note": "Recounted"}, read=url)
+    loads = [{"code": gift_card(shop)["code"], "amount": 20}]
+    payments = [{"method": "CARD", "amount": 5}]
+    unpaid = shop.send("POST", "/sales", {"gift_cards": loads, "payments": payments, "sold_at": yesterday()})
+    held = {"release_loads": Refused(value=False, code="ORDER_STATE_CONFLICT")}
+    return [
+        Call(f"{url}/review", {}, {"note": "Recounted"}, read=url),
+        Call(f"/orders/{unpaid['order_id']}/review", {"release_loads": True}, held),
+    ]
 
 
 @case("list_flagged_sales")

@@ -497,7 +497,7 @@ class Clerk:
         self.approved(operation, body, order_id=order["order_id"])
 
     def have_reviewed(self, order):
-        self.approved("clear_flags", {"note": "Seen"}, order_id=order["order_id"])
+        self.approved("clear_flags", {"note": "Seen", "release_loads": True}, order_id=order["order_id"])
         self.get_money_back(order)
 
     @scheme()

@@ -107,14 +107,23 @@ export function FlaggedSales() {
 const sumHeld = (operations, orderId) =>
   operations.filter((one) => one.order_id === orderId).reduce((sum, one) => sum + unitsOf(one.held), 0n);
 
-/** Ask before a review lets the customer spend money that was not paid. @param {Order} order */
-async function confirmRelease(order) {
+/** Return what a review would release. Only the cards know what was voided. @param {Order} order */
+async function readHeld(order) {
+  if (!may("get_gift_card")) {
+    const flags = order.flags.filter(({ kind }) => kind === "UNPAID_LOAD");
+    return flags.reduce((sum, flag) => sum + unitsOf(flag.expected ?? "0") - unitsOf(flag.actual ?? "0"), 0n);
+  }
   let held = 0n;
-  for (const card_id of may("get_gift_card") ? unpaidCards(order) : []) {
+  for (const card_id of unpaidCards(order)) {
     held += sumHeld((await call("GET", "/gift-cards/{card_id}", { path: { card_id } })).operations, order.order_id);
   }
+  return held;
+}
+
+/** Ask before a review lets the customer spend money that was not paid. @param {bigint} held */
+function confirmRelease(held) {
   const title = t("release_question", { amount: money(decimalOf(held)) });
-  return held === 0n || confirm({ title, text: t("release_text"), action: t("release_now"), isDanger: true });
+  return confirm({ title, text: t("release_text"), action: t("release_now"), isDanger: true });
 }
 
 /** Offers to void what a sale has loaded without payment. @param {{ order_id: string, card_id: string }} props */
@@ -152,10 +161,12 @@ export function Flags({ order, onReviewed }) {
   const [review] = order.reviews;
   /** @param {import("../../ui/form.js").Values} values */
   async function onSubmit({ note }) {
-    if (!(await confirmRelease(order))) {
+    const held = await readHeld(order);
+    if (held > 0n && !(await confirmRelease(held))) {
       return;
     }
-    await call("POST", "/orders/{order_id}/review", { path: { order_id: order.order_id }, body: { note } });
+    const body = held > 0n ? { note, release_loads: true } : { note };
+    await call("POST", "/orders/{order_id}/review", { path: { order_id: order.order_id }, body });
     notify(t("reviewed"));
     await onReviewed();
   }
