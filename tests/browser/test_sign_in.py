@@ -511,6 +511,24 @@ def test_an_owner_who_came_by_a_link_gets_a_pin_on_this_device(page):
     page.see("You have no recovery code")
 
 
+def test_an_owner_ends_what_came_from_a_key_that_is_already_revoked(page, site, team):
+    key = team.owner.post("/keys", json={"name": "Laptop", "role": "owner"}).json
+    thief, headers = site.app.test_client(), {"Authorization": f"Bearer {key['secret']}"}
+    door = thief.post("/keys", json={"name": "Back door", "role": "owner"}, headers=headers).json
+    team.owner.delete(f"/keys/{key['key_id']}")
+    become(page, team.owner)
+    page.open("/office#/staff")
+    page.see("Back door")
+    page.click("Show ended keys")
+    page.see("Laptop")
+    page.check("ended-keys")
+    page.click("It was stolen…", row="Laptop")
+    page.see("Revoke Laptop?")
+    page.click("Revoke")
+    page.see("Laptop is revoked")
+    assert door["key_id"] in [one["key_id"] for one in team.owner.get("/keys").json["keys"] if one["revoked_at"]]
+
+
 def test_an_owner_ends_a_stolen_key_with_all_that_came_from_it(page, site, team):
     secret = team.owner.post("/keys", json={"name": "Laptop", "role": "owner"}).json["secret"]
     thief, headers = site.app.test_client(), {"Authorization": f"Bearer {secret}"}

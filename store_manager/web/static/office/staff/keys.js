@@ -24,16 +24,24 @@ import { roleField } from "./people.js";
 const t = texts("staff");
 const ui = texts("ui");
 
+/** @param {Schema<"AccessKey">} key */
+const isValid = (key) => !key.revoked_at && Date.parse(key.ends_at ?? "") > Date.now();
+
+/** @param {Schema<"AccessKey">} key */
+const describeEnd = (key) =>
+  t(isValid(key) ? "until" : "ended", { end: dateTime(key.revoked_at ?? key.ends_at ?? "") });
+
 /** @param {{ onCascade: () => void }} props */
 export function Keys({ onCascade }) {
-  const valid = useLoad(async () => {
+  const [showsEnded, setShowsEnded] = useState(false); // what came from an ended key may still work
+  const shown = useLoad(async () => {
     const { keys } = await call("GET", "/keys");
-    return keys.filter((key) => !key.revoked_at && Date.parse(key.ends_at ?? "") > Date.now());
-  }, []);
+    return keys.filter((key) => showsEnded || isValid(key));
+  }, [showsEnded]);
   const [adding, setAdding] = useState(/** @type {"" | "key" | "link"} */ (""));
   function onClose() {
     setAdding("");
-    valid.reload();
+    shown.reload();
   }
   /** @param {Schema<"AccessKey">} key @param {boolean} cascade */
   async function revoke({ key_id, name }, cascade) {
@@ -44,7 +52,7 @@ export function Keys({ onCascade }) {
       if (cascade) {
         onCascade();
       }
-      await valid.reload();
+      await shown.reload();
     }
   }
   /** @param {Schema<"AccessKey">} key */
@@ -52,20 +60,22 @@ export function Keys({ onCascade }) {
     h(
       ActionMenu,
       { name: texts("list")("actions_of", { name: key.name }) },
-      h(
-        Action,
-        { run: () => revoke(key, false), class: "danger", "aria-label": `${t("revoke")} ${key.name}` },
-        t("revoke"),
-      ),
+      isValid(key) &&
+        h(
+          Action,
+          { run: () => revoke(key, false), class: "danger", "aria-label": `${t("revoke")} ${key.name}` },
+          t("revoke"),
+        ),
       h(Action, { run: () => revoke(key, true), class: "danger" }, t("revoke_leaked")),
     );
   const buttons = [opener(t("add_key"), () => setAdding("key")), opener(t("add_link"), () => setAdding("link"))];
+  const toggle = { type: "button", onClick: () => setShowsEnded(!showsEnded) };
   return h(
     Section,
     { title: t("keys"), note: t("keys_text"), buttons },
     list({
       label: t("keys"),
-      rows: valid,
+      rows: shown,
       wraps: true,
       keyOf: (key) => key.key_id,
       empty: h("p", { class: "soft" }, t("no_keys")),
@@ -76,10 +86,11 @@ export function Keys({ onCascade }) {
           place: "note",
           cell: (key) => [roleName(key.role), describeLimit(key.locations)].filter(Boolean).join(" · "),
         },
-        { title: t("valid"), place: "note", cell: (key) => t("until", { end: dateTime(key.ends_at ?? "") }) },
+        { title: t("valid"), place: "note", cell: describeEnd },
         { title: texts("list")("actions"), place: "action", cell: menu },
       ],
     }),
+    h("p", null, h("button", toggle, t(showsEnded ? "hide_ended" : "show_ended"))),
     adding && h(KeyDialog, { isLink: adding === "link", onClose }),
   );
 }
