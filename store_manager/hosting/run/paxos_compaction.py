@@ -3,6 +3,7 @@
 The table has a copy of the last conditional write to each partition, for ten days. By default, Cassandra rewrites all
 of it after each flush. Size tiers save that work, but a large old file may then wait for months, with the expired rows
 of erased customers in it. So the daily rewrite removes each row within a day after it has expired.
+The same task then lets `erased_files` clear the store's own tables.
 
 CQL can't change this table, and the node forgets the change when it stops. So it is repeated for each new process.
 """
@@ -10,13 +11,15 @@ CQL can't change this table, and the node forgets the change when it stops. So i
 from __future__ import annotations
 
 import threading
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
+from store_manager.database import connections
 from store_manager.hosting.system import background_tasks
+from store_manager.maintenance import erased_files
 from store_manager.maintenance.cluster import management
 from store_manager.utils import journald
 
@@ -75,14 +78,14 @@ def _rewrite_when_due(cluster: LocalCluster, settings: Settings, stopping: threa
             return
         now = clocks.system_time()
         if process and process.is_running() and is_due(last, process.pid, now):
-            has_succeeded = _await_rewrite(node.jmx_port, settings, stopping)
+            has_succeeded = all(_await_task(one, node.jmx_port, settings, stopping) for one in (rewrite, purge_erased))
             last = Attempt(process.pid, now, has_succeeded)
 
 
-def _await_rewrite(jmx_port: int, settings: Settings, stopping: threading.Event) -> bool:
-    """Run `rewrite` in a child process, because Java would stay in this one. Tell whether it has succeeded."""
+def _await_task(work: Callable[..., None], jmx_port: int, settings: Settings, stopping: threading.Event) -> bool:
+    """Run `work` in a child process, because Java would stay in this one. Tell whether it has succeeded."""
     try:
-        with background_tasks.running(rewrite, settings, jmx_port, log_level="ERROR") as task:
+        with background_tasks.running(work, settings, jmx_port, log_level="ERROR") as task:
             while not task.has_ended():
                 if stopping.wait(1):
                     return False
@@ -90,7 +93,7 @@ def _await_rewrite(jmx_port: int, settings: Settings, stopping: threading.Event)
     except OSError as error:
         failure = str(error)
     if failure:
-        journald.say(f"Expired copies of writes stay on the disk until the next attempt, in an hour: {failure}")
+        journald.say(f"Erased data stay on the disk until the next attempt, in an hour: {failure}")
     return not failure
 
 
@@ -101,3 +104,14 @@ def rewrite(_settings: Settings, _report: Callable[[float], None], jmx_port: int
         node.flush(KEYSPACE, TABLE)
         node.compact(KEYSPACE, TABLE)
         node.set_compaction(KEYSPACE, TABLE, SIZE_TIERS)
+
+
+def purge_erased(settings: Settings, _report: Callable[[float], None], jmx_port: int) -> None:
+    """Remove erased customers from the node's files, if that is due. Raises ManagementError, DatabaseUnavailable."""
+    endpoint = management.Endpoint("127.0.0.1", jmx_port)
+    with (
+        closing(connections.connect(settings)) as database,
+        management.connect([endpoint], timeout_s=management.WORK_TIMEOUT_S) as [node],
+    ):
+        database.prepare()
+        erased_files.purge_if_due(node, settings.cassandra_keyspace, clocks.now())

@@ -185,6 +185,11 @@ class Management:
         """Let the node write the rows of a table that it has only in memory to its data files."""
         self._call(STORAGE, "forceKeyspaceFlush", (keyspace, "String"), ([table], "String[]"))
 
+    def flush_all(self) -> None:
+        """Flush every table. The node then deletes all segments of its commit log but the one that it is filling."""
+        for keyspace in self._read(STORAGE, "Keyspaces"):
+            self._call(STORAGE, "forceKeyspaceFlush", (str(keyspace), "String"), ([], "String[]"))
+
     def compact(self, keyspace: str, table: str) -> None:
         """Rewrite all data files of a table as one, without what has expired. Call `flush` first."""
         self._call(STORAGE, "forceKeyspaceCompaction", (False, "boolean"), (keyspace, "String"), ([table], "String[]"))

@@ -20,7 +20,7 @@ def a_java_that_can_t_be_renewed(monkeypatch):
     java.provide(Path("jars"))
 
 
-@produces("Expired copies of writes stay on the disk until the next attempt, in an hour: No process can be started")
+@produces("Erased data stay on the disk until the next attempt, in an hour: No process can be started")
 def a_paxos_table_that_is_not_rewritten(monkeypatch):
     monkeypatch.setattr(background_tasks, "running", Mock(side_effect=OSError("No process can be started")))
-    paxos_compaction._await_rewrite(0, Settings(), Mock())
+    paxos_compaction._await_task(paxos_compaction.rewrite, 0, Settings(), Mock())
