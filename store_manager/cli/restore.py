@@ -73,8 +73,8 @@ def begin() -> None:
     """Save the list of erased customers and voided cards. No server starts from now until `finish` has ended."""
     logs.configure("ERROR", "console")
     settings = saving.with_long_timeouts(load())
-    with closing(connections.connect(settings)) as database:
-        for problem in snapshots.begin_restore(database, settings):
+    with closing(connections.connect(settings)):
+        for problem in snapshots.begin_restore(settings):
             click.echo(f"Warning: {problem}", err=True)
     click.echo("Now stop every server, and restore the files. Then run `store-manager restore-snapshot finish`")
 

@@ -176,7 +176,7 @@ def snapshot(settings, database, _folder):
     try:
         with rows_put_back(database):
             story.end_everything()
-            snapshots.begin_restore(database, settings)
+            snapshots.begin_restore(settings)
         snapshots.finish_restore(database, settings, keep_keys=False)
     finally:
         metadata_rows.remove_snapshot_mark(database.keyspace)

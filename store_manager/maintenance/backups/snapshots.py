@@ -23,9 +23,9 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 
-def begin_restore(database: Database, settings: Settings) -> list[str]:
+def begin_restore(settings: Settings) -> list[str]:
     """Keep every server from starting until `finish_restore` has ended, and save the endings. Return any warnings."""
-    metadata_rows.set_snapshot_mark(database.keyspace)
+    metadata_rows.set_snapshot_mark(settings.cassandra_keyspace)
     if known := ending_lists.read_store():
         machine_files.ENDING_LISTS.path.mkdir(parents=True, exist_ok=True)
         ending_lists.write(storages.Folder(machine_files.ENDING_LISTS.path), known)
@@ -45,7 +45,7 @@ def finish_restore(
     restores.record()  # so that recovery issues no credit note in a former series
     _finish_interrupted_orders()
     told = ways_back.make_safe(settings, None, keep_keys=keep_keys)
-    metadata_rows.remove_snapshot_mark(database.keyspace)
+    metadata_rows.remove_snapshot_mark(settings.cassandra_keyspace)
     return told
 
 

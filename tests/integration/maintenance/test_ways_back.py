@@ -294,7 +294,7 @@ def test_no_server_starts_until_the_restore_of_a_snapshot_has_finished(settings,
     with pytest.raises(RestoreRefused, match="restore-snapshot begin"):
         snapshots.finish_restore(database, settings, keep_keys=True)
     with ways_back.rows_put_back(database):
-        snapshots.begin_restore(database, settings)
+        snapshots.begin_restore(settings)
     with (
         patch.object(logs, "configure"),
         patch.object(syncs, "sync") as sync,
