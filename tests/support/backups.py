@@ -10,11 +10,13 @@ from tests.support.hosting.cluster_commands import SCRIPT
 SOURCES = ("products", "users", "claims", "orders", "stocks", "stock_ledger", "gift_cards", "shifts", "journal")
 
 
-def run(settings, *arguments, status=0):
+def run(settings, *arguments, status=0, timeout_s=600):
     """Run a command in a process of its own, and return what it printed."""
     command = [sys.executable, "-c", SCRIPT, *map(str, arguments)]
     environment = os.environ | to_environment(settings)
-    done = subprocess.run(command, env=environment, input="", capture_output=True, text=True, timeout=600, check=False)
+    done = subprocess.run(
+        command, env=environment, input="", capture_output=True, text=True, timeout=timeout_s, check=False
+    )
     assert done.returncode == status, done.stdout + done.stderr
     return done.stdout + done.stderr
 
