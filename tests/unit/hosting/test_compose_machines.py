@@ -18,6 +18,7 @@ from hypothesis import strategies as st
 
 from store_manager.cli import main
 from store_manager.database import connections
+from store_manager.errors import SettingError
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import authorities, presence, root_certificate
@@ -184,8 +185,11 @@ def test_a_full_repair_waits_for_the_shops_night_but_not_for_the_alarm(utc_hour,
     assert repair_schedule.choose_due(last, now, ZoneInfo("America/Toronto")) == due
 
 
-def test_the_store_accepts_the_settings_of_kubernetes_and_then_needs_access_keys(capsys):
+def test_the_settings_of_kubernetes_trust_no_proxy_until_one_is_named_and_then_need_access_keys(capsys, monkeypatch):
     shutil.copy(COMPOSE / "kubernetes" / "base" / "settings.env", ".env")
+    with pytest.raises(SettingError, match="HTTP_TRUSTED_PROXIES"):
+        load()
+    monkeypatch.setenv("HTTP_TRUSTED_PROXIES", "10.244.0.0/16")
     assert not load().is_local
     assert ".env" not in capsys.readouterr().err
 
