@@ -28,6 +28,8 @@ spec:
     cassandra-yaml:
       authenticator: PasswordAuthenticator
       authorizer: CassandraAuthorizer
+      # Passwords get three replicas from the first start. It must not exceed `size`.
+      default_keyspace_rf: 3
       commitlog_sync: batch
       commitlog_sync_period: 0ms
       paxos_variant: v2

@@ -61,6 +61,11 @@ def test_the_service_has_a_label_for_monitors_and_selects_no_pod_of_a_job():
     assert not selector <= MAINTENANCE["metadata"]["labels"].items()
 
 
+def test_the_passwords_have_a_replica_on_each_node_from_the_first_start():
+    nodes = read("cassandra.yaml")[0]["spec"]
+    assert nodes["config"]["cassandra-yaml"]["default_keyspace_rf"] == nodes["size"] == 3
+
+
 def test_the_component_keeps_as_many_backups_as_the_setting_does_by_default():
     [default] = [one.default for one in SETTINGS if one.name == "BACKUP_KEEP"]
     assert read("maintenance/kustomization.yaml")[0]["configMapGenerator"][0]["literals"] == [f"BACKUP_KEEP={default}"]

@@ -31,6 +31,8 @@ class ReplicationChange:
     keyspace: str
     cql: str
     why: str
+    is_needed: bool = True
+    """False if the keyspace has enough replicas, and only its strategy differs."""
 
 
 def plan(database: Database, keyspace: str) -> list[ReplicationChange]:
@@ -48,17 +50,26 @@ def plan(database: Database, keyspace: str) -> list[ReplicationChange]:
         raise MaintenanceFailed(f"There is no keyspace {keyspace}: run `store-manager schema sync` first")
     return [
         ReplicationChange(
-            name, _alter(name, wanted), f"it has {_describe(found[name])}, {keyspace} has {_describe(wanted)}"
+            name,
+            _alter(name, wanted),
+            f"it has {_describe(found[name])}, {keyspace} has {_describe(wanted)}",
+            is_needed=not _has_enough_replicas(found[name], wanted),
         )
         for name in SYSTEM_KEYSPACES
         if name in found and found[name] != wanted
     ]
 
 
+def _has_enough_replicas(present: Mapping[str, str], wanted: Mapping[str, str]) -> bool:
+    """Tell whether the factor that `default_keyspace_rf` gives a keyspace is that of a store in one data centre."""
+    factors = [factor for name, factor in wanted.items() if name != "class"]
+    return factors == [present.get("replication_factor")]
+
+
 def warnings(database: Database, keyspace: str) -> list[str]:
-    """Return a sentence if system keyspaces have another replication than this one; none if that is unknown."""
+    """Return a sentence if system keyspaces have other replicas than this one; none if that is unknown."""
     try:
-        changes = plan(database, keyspace)
+        changes = [change for change in plan(database, keyspace) if change.is_needed]
     except MaintenanceFailed:
         return []
     names = ", ".join(change.keyspace for change in changes)
