@@ -48,7 +48,7 @@ from store_manager.http.operations import NEEDS
 from store_manager.services.access import first_key, roles
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.catalogue import logos
-from store_manager.services.system import backup_records, store_id, upgrades
+from store_manager.services.system import backup_records, sites, store_id, upgrades
 from store_manager.services.till_records import seals
 from store_manager.services.upkeep import currency_changes, jobs, outage_watch
 
@@ -161,7 +161,9 @@ def create_app(
     if connects:
         connector.start()
     if connects and has_jobs and database is None:
-        jobs.start(jobs.list_jobs(settings, access_keys), connector.require)
+        follow = partial(_follow_takeover, settings, connector)
+        site = jobs.Job("site", follow, sites.REFRESH_S, "database_not_ready", "database_attempt_failed")
+        jobs.start([*jobs.list_jobs(settings, access_keys), site], connector.require)
         outage_watch.start(connector.require)
     return app
 
@@ -170,12 +172,18 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     """Read what every request relies on, before the first one is served from the database."""
     backup_records.require_finished_restore()
     upgrades.require_servable()
+    sites.require_active(settings)
     currency_changes.prepare(settings)
     seals.read_key()
     store_id.read_id()
     if settings.store_first_key:
         first_key.create_once(settings.store_first_key)
     keys.read()
+
+
+def _follow_takeover(settings: Settings, connector: DatabaseConnector) -> None:
+    if reason := sites.find_takeover(settings):
+        connector.suspend(reason)
 
 
 def roles_of(settings: Settings) -> dict[str, frozenset[str]]:

@@ -60,7 +60,7 @@ NOT_TIMED = {
     **dict.fromkeys(
         (
             *("cluster repair", "cluster note-repair", "cluster healing", "cluster handoff", "cluster cleanup"),
-            *("cluster extend", "cluster snapshot", "cluster replicate-system"),
+            *("cluster extend", "cluster take-over", "cluster snapshot", "cluster replicate-system"),
         ),
         "It is Cassandra's own work, mostly between several nodes.",
     ),

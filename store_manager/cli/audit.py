@@ -25,12 +25,14 @@ from store_manager.maintenance.backups import marks
 from store_manager.maintenance.backups.saving import with_long_timeouts
 from store_manager.schema import fences, former_links
 from store_manager.services.shop import regions
-from store_manager.services.system import upgrades
+from store_manager.services.system import sites, upgrades
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+
+    from store_manager.settings import Settings
 
 MAX_SHOWN = 1_000
 """How many findings are printed; all are counted."""
@@ -114,7 +116,7 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
         summary = _AuditSummary()
         if accept and not settings.store_address:
             raise click.UsageError("--accept ends an alarm, and only a shop of `setup` has alarms.")
-        upgrades.require_servable()
+        _require_auditable(settings, writes=repair or finish_upgrade)
         database.prepare()
         regions.remember_timezone(settings)
         verdict = Verdict(settings)
@@ -144,6 +146,12 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
         click.echo(advice, err=True)
     if summary.wrong and not accept:
         raise SystemExit(1)
+
+
+def _require_auditable(settings: Settings, *, writes: bool) -> None:
+    upgrades.require_servable()
+    if writes:
+        sites.require_active(settings)
 
 
 @dataclass(frozen=True)

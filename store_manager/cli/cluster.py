@@ -18,6 +18,7 @@ from store_manager import clocks, logs
 from store_manager.database import connections
 from store_manager.hosting.system import node_management
 from store_manager.maintenance.cluster import counters, management, repairs, replication, statuses
+from store_manager.services.system import sites
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
 
@@ -168,10 +169,26 @@ def extend(datacenter: str, replicas: int) -> None:
         if datacenter == source or len(new) < replicas:
             needed = f"must be another data centre than {source}, with at least {replicas} nodes (--replicas)"
             raise click.BadParameter(needed, param_hint="DATACENTER")
+        if not sites.has_several():
+            sites.take_over(settings)
         replication.add_datacenter(database, settings.cassandra_keyspace, datacenter, replicas)
         for node, one in new:
             one.rebuild(source)
             out.print(f"{node.address}: rebuilt from {source}")
+
+
+@cluster.command("take-over")
+def take_over() -> None:
+    """Make CASSANDRA_DATACENTER the only data centre whose servers write; with SERIAL, let all data centres write.
+
+    First stop all servers with other settings: those behind a cut link can't learn of this. See
+    docs/how-to/two-data-centres.md.
+    """
+    with _connected() as (_database, settings):
+        if sites.has_several():
+            out.print(sites.take_over(settings), markup=False)
+        else:
+            out.print("The store is in one data centre: nothing to do")
 
 
 @cluster.command()

@@ -11,7 +11,7 @@ from store_manager.database import connections
 from store_manager.services.events import watermark
 from store_manager.services.recovery import recovery
 from store_manager.services.shop import regions
-from store_manager.services.system import upgrades
+from store_manager.services.system import sites, upgrades
 from store_manager.settings import load
 
 
@@ -25,6 +25,7 @@ def recover() -> None:
     settings = load()
     with closing(connections.connect(settings)) as database:
         upgrades.require_servable()
+        sites.require_active(settings)
         database.prepare()
         regions.remember_timezone(settings)
         limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)

@@ -10,7 +10,7 @@ from store_manager import logs
 from store_manager.database import connections
 from store_manager.services.samples import first_start, full_shop
 from store_manager.services.shop import regions
-from store_manager.services.system import upgrades
+from store_manager.services.system import sites, upgrades
 from store_manager.services.upkeep import currency_changes
 from store_manager.settings import load
 
@@ -29,6 +29,7 @@ def sample(*, full: bool, chain: bool) -> None:
     settings = load()
     with closing(connections.connect(settings)) as database:
         upgrades.require_servable()
+        sites.require_active(settings)
         database.prepare()
         currency_changes.prepare(settings)
         currency = regions.currency_of(settings)

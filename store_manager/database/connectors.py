@@ -49,7 +49,14 @@ class DatabaseConnector:
     def start(self) -> None:
         """Try to connect once; after a failure, return and continue in the background. Raises as `check`."""
         if not self._try():
-            threading.Thread(target=self._keep_trying, name="database-connector", daemon=True).start()
+            self._try_in_background()
+
+    def suspend(self, reason: DatabaseUnavailable) -> None:
+        """Withhold the database until `check` finds no fault again."""
+        log.warning("database_not_ready", reason=reason.message)
+        self._reason = reason
+        self._ready = None
+        self._try_in_background()
 
     def require(self) -> Database:
         """Return the database. While it is not ready, raises the reason: DatabaseUnavailable or SchemaBehind."""
@@ -62,6 +69,9 @@ class DatabaseConnector:
         self._closing.set()
         if self._connected is not None:
             self._connected.close()
+
+    def _try_in_background(self) -> None:
+        threading.Thread(target=self._keep_trying, name="database-connector", daemon=True).start()
 
     def _keep_trying(self) -> None:
         pause_s = FIRST_PAUSE_S

@@ -97,16 +97,20 @@ def sites():
 
 def test_after_a_planned_failover_the_second_has_every_order_and_sells_alone(sites):
     first, second, sales = sites
-    with cut(first.cluster), second.serving() as client:
-        sales.check(client)
-        product_id = client.new_product(3)
-        assert [client.order(product_id)[0] for _ in range(4)] == [201, 201, 201, 409]
-        second.run("audit")
+    with cut(first.cluster):
+        assert second.start("recover").wait() == 1, "the first site is active"
+        second.run("cluster take-over")
+        with second.serving() as client:
+            sales.check(client)
+            product_id = client.new_product(3)
+            assert [client.order(product_id)[0] for _ in range(4)] == [201, 201, 201, 409]
+            second.run("audit")
     first.run("cluster repair")
 
 
 def test_with_serial_both_sell_each_unit_once_and_only_the_majority_sells_in_a_cut(sites):
     first, second, _ = sites
+    first.run("cluster take-over", **BOTH_SELL)
     with first.serving(**BOTH_SELL) as one, second.serving(**BOTH_SELL) as other, ThreadPoolExecutor(2) as pool:
         product_id, last_unit = one.new_product(10), one.new_product(1)
         statuses = pool.map(lambda client: client.order(product_id)[0], [one, other] * 8)
@@ -118,11 +122,11 @@ def test_with_serial_both_sell_each_unit_once_and_only_the_majority_sells_in_a_c
     first.run("audit", **BOTH_SELL)
 
 
-def test_with_local_serial_in_both_a_cut_sells_the_last_unit_twice(sites):
-    """This is the mistake that the page warns of. It leaves wrong data, so it comes last."""
+def test_a_server_that_was_left_running_stops_selling_after_a_takeover(sites):
     first, second, _ = sites
-    with first.serving() as one, second.serving() as other:
+    first.run("cluster take-over")
+    with first.serving() as one:
         last_unit = one.new_product(1)
-        until(lambda: other.call("GET", f"/stocks/{last_unit}")[1].get("available") == 1)
-        with cut(first.cluster):
-            assert [one.order(last_unit)[0], other.order(last_unit)[0]] == [201, 201]
+        second.run("cluster take-over")
+        until(lambda: not one.is_ready())
+        assert one.send("POST", "/orders", one_unit_of(last_unit))[0] == 503

@@ -9,7 +9,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
 from store_manager.services.shop import currencies
-from store_manager.services.system import past_upgrades, upgrades
+from store_manager.services.system import past_upgrades, sites, upgrades
 
 _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WHERE book = ? AND name = ?")
 _FORGET_MIGRATION = Statement("DELETE FROM {keyspace}.schema_migrations WHERE book = ? AND name = ?")
@@ -74,5 +74,6 @@ def _open_without_database(request, monkeypatch):
     if request.path.is_relative_to(request.config.rootpath / "tests" / "unit"):
         monkeypatch.setattr(upgrades, "read", lambda: True)
         monkeypatch.setattr(upgrades, "require_servable", lambda: None)
+        monkeypatch.setattr(sites, "list_datacenters", lambda: ["dc1"])
         monkeypatch.setattr(currencies, "fix", lambda _: None)
         monkeypatch.setattr(currencies, "read", lambda **_: None)

@@ -158,6 +158,7 @@ def test_while_a_node_is_away_nothing_is_changed_and_what_is_advised_can_be_done
 
 
 SYSTEM = {"system_auth": {"class": SIMPLE, "replication_factor": "1"}, "system_traces": {"class": NETWORK, "dc1": "3"}}
+THREE_FROM_THE_START = {"system_auth": {"class": SIMPLE, "replication_factor": "3"}}
 FOLLOW = "Other replication than that of store_manager: system_auth; run `store-manager cluster replicate-system`"
 
 
@@ -168,8 +169,10 @@ FOLLOW = "Other replication than that of store_manager: system_auth; run `store-
         (2, {"store_manager": SYSTEM["system_auth"], "system_auth": SYSTEM["system_auth"]}, []),
         (1, SYSTEM | {"store_manager": {"class": NETWORK, "dc1": "1"}}, []),
         (2, SYSTEM, []),
+        (2, THREE_FROM_THE_START | {"store_manager": {"class": NETWORK, "dc1": "3"}}, []),
+        (2, THREE_FROM_THE_START | {"store_manager": {"class": NETWORK, "dc1": "3", "dc2": "3"}}, [FOLLOW]),
     ],
-    ids=["one copy", "as the store", "a single node", "no store yet"],
+    ids=["one copy", "as the store", "a single node", "no store yet", "enough copies", "two data centres"],
 )
 def test_the_status_warns_of_system_keyspaces_that_do_not_follow_the_stores(
     monkeypatch: pytest.MonkeyPatch, nodes: int, keyspaces: dict[str, dict[str, str]], warnings: list[str]
@@ -274,9 +277,14 @@ def test_the_counters_of_each_node_are_printed_as_json(ring):
 
 def test_a_new_data_centre_gets_the_chosen_number_of_replicas(ring, monkeypatch):
     monkeypatch.setattr(replication, "add_datacenter", ring.add_datacenter)
+    monkeypatch.setattr("store_manager.services.system.sites.take_over", ring.take_over)
     assert "at least 3 nodes" in CliRunner().invoke(main, "cluster extend east").stderr
     assert run("extend east --replicas 1").startswith(f"{TWO}: rebuilt")
     assert ring.add_datacenter.call_args.args[2:] == ("east", 1)
+    assert [name for name, *_ in ring.mock_calls if name in {"take_over", "add_datacenter"}] == [
+        "take_over",
+        "add_datacenter",
+    ]
 
 
 def test_a_dry_run_prints_the_cql_and_changes_no_replication(ring, monkeypatch):
