@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import machine_files
+from store_manager import clocks, machine_files
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.run import data_copies
 from store_manager.hosting.system import backup_identity
-from store_manager.maintenance.backups import disk_marker, generations, marks, saving
+from store_manager.maintenance.backups import dated_backups, disk_marker, generations, marks, saving
 from store_manager.maintenance.backups.dated_backups import Retention
 from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFailed
 from store_manager.maintenance.backups.schedules import CHECK_EVERY_S, DURATIONS_PER_INTERVAL, Schedule
@@ -24,7 +24,7 @@ from store_manager.models import MODELS
 from store_manager.schema import comparisons, conversion, migrations, own_tables
 from store_manager.schema.runner import SyncOptions
 from store_manager.services.system import alarms, backup_keys, backup_records, upgrades
-from store_manager.utils import journald
+from store_manager.utils import clock_records, journald
 from store_manager.utils.progress import showing_rows
 
 if TYPE_CHECKING:
@@ -88,6 +88,17 @@ def _save_here(database: Database, settings: Settings) -> str:
         ) from error
 
 
+def remove_expired_before_upgrades(keyspace: str) -> None:
+    """Delete old backups from before upgrades: they keep erased customers. A suspected clock error keeps all."""
+    folder = machine_files.BACKUPS_BEFORE_UPGRADE.path
+    backups = dated_backups.select_all((path.name for path in folder.glob("*")), keyspace)
+    oldest = clocks.now() - data_copies.KEPT_FOR
+    for name in backups:
+        last_of_chain = max(map(dated_backups.time_of, dated_backups.list_chain(name, backups)))
+        if last_of_chain < oldest and not clock_records.find_suspected_error():
+            (folder / name).unlink(missing_ok=True)
+
+
 @contextmanager
 def scheduled(deployment: Deployment, settings: Settings, target: Target | None) -> Iterator[None]:
     """Back up into the target every BACKUP_EVERY_HOURS and soon after work, while the store runs."""
@@ -129,6 +140,7 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
                     failures = 0
                     if not alarms.list_open(settings):
                         data_copies.remove_expired()
+                        remove_expired_before_upgrades(settings.cassandra_keyspace)
         except Exception as error:  # noqa: BLE001 - whatever failed, the next backup must be tried
             _tell_failure(trouble, error)
             if isinstance(error, BackupDiskMissing):

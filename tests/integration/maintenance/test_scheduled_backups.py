@@ -10,6 +10,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import metadata as metadata_rows
 from store_manager.database import connections, context
@@ -132,6 +133,27 @@ def test_run_backs_up_only_before_an_upgrade(keyed, database, tmp_path, monkeypa
     scheduled_backups.save_before_upgrade(SingleMachine(), upgraded)
     with fetching.fetch(str(tmp_path / "before-upgrade"), keyed, SECRET.encode) as backup:
         assert files.verify(backup).rows
+
+
+@pytest.mark.parametrize(("doubted_days", "is_kept"), [(0, False), (31, True)])
+def test_a_scheduled_backup_deletes_those_from_before_upgrades_after_30_days(
+    keyed, tmp_path, monkeypatch, doubted_days, is_kept
+):
+    def dated(days):
+        return f"{clocks.now() - timedelta(days):%Y-%m-%dT%H%M%SZ}"
+
+    monkeypatch.setenv("LAB_HOME", str(tmp_path))
+    monkeypatch.setattr("store_manager.utils.clock_records.find_suspected_error", lambda: timedelta(doubted_days))
+    folder, keyspace, needed = tmp_path / "before-upgrade", keyed.cassandra_keyspace, dated(40)
+    expired = f"{keyspace}-{dated(31)}.backup.age"
+    others = {f"{keyspace}-{needed}.backup", f"{keyspace}-{dated(29)}.increment-0001-of-{needed}"}
+    others |= {f"other-{dated(31)}.backup", "notes.txt"}
+    folder.mkdir()
+    for name in (expired, *others):
+        (folder / name).touch()
+    stopping = Mock(is_set=Mock(side_effect=[False, True]))
+    scheduled_backups._back_up_when_due(SingleMachine(), Mock(settings=keyed), stopping)
+    assert {path.name for path in folder.iterdir()} == (others | {expired} if is_kept else others)
 
 
 def test_a_download_is_a_new_encrypted_backup(database, settings, tmp_path):
