@@ -244,7 +244,7 @@ class MemorySession:
         if cql not in self._plans:
             named = _TABLE.search(cql)
             table = self._tables.get(named[1]) if named else None
-            self._plans[cql] = table and _Plan(cql, table, self._prepare(cql))
+            self._plans[cql] = _Plan(cql, table, self._prepare(cql)) if table else None
         return self._plans[cql]
 
     def _prepare(self, cql: str) -> Any:
