@@ -69,7 +69,6 @@ export function Keys({ onCascade }) {
       h(Action, { run: () => revoke(key, true), class: "danger" }, t("revoke_leaked")),
     );
   const buttons = [opener(t("add_key"), () => setAdding("key")), opener(t("add_link"), () => setAdding("link"))];
-  const toggle = { type: "button", onClick: () => setShowsEnded(!showsEnded) };
   return h(
     Section,
     { title: t("keys"), note: t("keys_text"), buttons },
@@ -90,7 +89,11 @@ export function Keys({ onCascade }) {
         { title: texts("list")("actions"), place: "action", cell: menu },
       ],
     }),
-    h("p", null, h("button", toggle, t(showsEnded ? "hide_ended" : "show_ended"))),
+    h(
+      "p",
+      null,
+      opener(t(showsEnded ? "hide_ended" : "show_ended"), () => setShowsEnded(!showsEnded)),
+    ),
     adding && h(KeyDialog, { isLink: adding === "link", onClose }),
   );
 }
