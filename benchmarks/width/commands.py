@@ -48,6 +48,8 @@ NOT_TIMED = {
         ("run", "setup", "status", "log", "restart", "upgrade", "uninstall", "reset", "autostart", "machines"),
         "It works on a machine that `run` or `setup` has installed. `make bench-peers` times the start.",
     ),
+    "rollback": "It needs the copy of the data that an upgrade has left.",
+    "restore-snapshot": "It needs a snapshot, and a node that is stopped in between.",
     "serve": "It serves all other cases.",
     "lab": "It is for experiments, and knows no shop.",
     "sample": "It needs an empty store.",
