@@ -10,6 +10,7 @@ import gc
 import logging
 import os
 import signal
+import threading
 from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -22,6 +23,7 @@ from xdist.scheduler import LoadScopeScheduling
 from store_manager.dao import listings as listing_rows
 from store_manager.database import work_notes
 from store_manager.hosting.server.memory import NEW_OBJECTS
+from store_manager.utils import progress
 from tests.support.database import java_options, kept_node, keyspaces
 from tests.support.database.cassandra_fixtures import (
     SHARED_NODE_HEAP_MB,
@@ -134,6 +136,12 @@ def _no_merge_by_chance() -> None:
 def _no_notes_by_the_clock() -> None:
     """A write after a pause also writes a note for the backups, which would upset the tests that count."""
     work_notes.is_enabled = False
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _no_progress_by_the_clock() -> None:
+    """A slow machine would add lines to the output that tests compare."""
+    progress.FIRST_LINE_AFTER_S = threading.TIMEOUT_MAX
 
 
 @pytest.fixture(autouse=True)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from typing import TYPE_CHECKING
 
 from store_manager import logs
@@ -12,6 +12,7 @@ from store_manager.money import decimal_places
 from store_manager.services.shop import regions
 from store_manager.services.system import upgrades
 from store_manager.services.upkeep import currency_changes
+from store_manager.utils.progress import showing_task
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -23,9 +24,11 @@ if TYPE_CHECKING:
 def connected(settings: Settings) -> Iterator[None]:
     """Connect to the database, and load the currency. Raises SchemaBehind for a store of another format."""
     logs.configure("WARNING", "console")
-    with closing(connections.connect(settings)) as database:
-        upgrades.require_servable()
-        database.prepare()
-        currency_changes.prepare(settings)
+    with ExitStack() as stack:
+        with showing_task("Connecting to the store"):
+            database = stack.enter_context(closing(connections.connect(settings)))
+            upgrades.require_servable()
+            database.prepare()
+            currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield

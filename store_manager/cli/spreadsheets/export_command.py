@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections import Counter
 from importlib.util import find_spec
 from pathlib import Path
@@ -16,6 +17,7 @@ from store_manager.services.spreadsheets import exports
 from store_manager.services.spreadsheets.layout import own_exports
 from store_manager.services.system import backup_records
 from store_manager.settings import load
+from store_manager.utils.progress import showing_task
 
 if TYPE_CHECKING:
     from typing import BinaryIO
@@ -50,10 +52,12 @@ def _export_sales(folder: str) -> None:
     settings, counts = load(), Counter[str]()
     with connected(settings):
         backup_records.require_finished_restore()
-        for name, outcome in sales_folders.update(Path(folder), regions.timezone_of(settings)):
-            counts[outcome] += 1
-            if outcome != sales_folders.UNCHANGED:
-                click.echo(f"{name}: {outcome}")
+        with showing_task("Exporting the months") as advance:
+            for name, outcome in sales_folders.update(Path(folder), regions.timezone_of(settings)):
+                counts[outcome] += 1
+                advance(1)
+                if outcome != sales_folders.UNCHANGED:
+                    click.echo(f"{name}: {outcome}", file=sys.stdout)  # the bar has replaced it, and stays below
     summary = ", ".join(f"{count:,} {outcome}" for outcome, count in counts.items())
     click.echo(f"Months in {folder}: {summary}" if counts else "The store has no sales yet.")
 
@@ -61,4 +65,10 @@ def _export_sales(folder: str) -> None:
 def _export_sheet(what: str, file: BinaryIO) -> None:
     is_workbook = str(getattr(file, "name", "")).lower().endswith(".xlsx")
     with connected(load()):
-        exports.write(file, what, is_workbook=is_workbook)
+        with showing_task("Reading the store") as advance:
+            found = exports.read(what, advance)
+        if file.isatty():  # a bar would run through the rows
+            found.write(file, lambda _: None, is_workbook=is_workbook)
+            return
+        with showing_task("Writing the file", found.count) as advance:
+            found.write(file, advance, is_workbook=is_workbook)

@@ -15,7 +15,6 @@ from shlex import quote
 from typing import TYPE_CHECKING, Any
 
 import click
-from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn, TimeRemainingColumn
 
 from store_manager import clocks
 from store_manager.cli.spreadsheets import import_matches, import_questions
@@ -32,10 +31,12 @@ from store_manager.services.spreadsheets.layout.fields import FIELDS, SKU_AND_NA
 from store_manager.services.spreadsheets.layout.kinds import COSTS, KINDS, PRODUCTS
 from store_manager.services.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.services.spreadsheets.options import COMMAND_LIMITS, DATE_ORDERS, GOODS, Hints
+from store_manager.services.upkeep.sales_summing import SalesSums
 from store_manager.settings import load
+from store_manager.utils.progress import showing_task
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Iterator
 
     from store_manager.services.batches import runs
     from store_manager.services.spreadsheets.imports import Plan
@@ -56,16 +57,6 @@ _OUTCOMES: dict[str, str] = {
     LineOutcome.REFUSED: "refused",
     LineOutcome.UNKNOWN: "not answered",
 }
-
-
-@contextmanager
-def _progress(title: str, total: int | None) -> Iterator[Callable[[int], None]]:
-    """Show on a terminal how many rows are done; without a total, for how long the task has run."""
-    numbers = [TimeElapsedColumn()] if total is None else [MofNCompleteColumn(), TimeRemainingColumn()]
-    columns = TextColumn("{task.description}"), BarColumn(), *numbers
-    with Progress(*columns, transient=True, disable=not sys.stdout.isatty()) as bar:
-        task = bar.add_task(title, total=total)
-        yield lambda rows: bar.advance(task, rows)
 
 
 def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
@@ -181,7 +172,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
         if not (undo and reference):
             raise click.UsageError("Name a file; `--undo` takes a --reference instead")
         with connected(settings):
-            _undo(reference, shown)
+            _undo(settings, reference, shown)
         return
     _check_refused(options["refused"], file)
     options["create_locations"] &= not undo
@@ -192,9 +183,9 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     with connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
         reference = _reference_of(sheet, file)
         if undo:
-            _undo(reference, shown, file.name)
+            _undo(settings, reference, shown, file.name)
             return
-        with _progress("Checking prices and names", None):
+        with showing_task("Checking prices and names"):
             unexpected = surprises.find(sheet, _target_of(settings))
         describe_file(sheet, file.name, shown, unexpected)
         import_matches.describe(sheet, shown, regions.currency_of(settings))
@@ -205,11 +196,25 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
             out.print(f"Check {count_rows(len({one.row for one in unexpected}))} at the top of this preview.")
         try:
             if not preview:
-                _confirm_and_run(sender, options, shown, yes=yes)
+                with _renewing_sums(settings):
+                    _confirm_and_run(sender, options, shown, yes=yes)
         finally:
             _offer_corrections(sender, options["refused"])
         _offer_next_steps(sheet, file, options, shown)
         raise SystemExit(sender.is_incomplete)
+
+
+@contextmanager
+def _renewing_sums(settings: Settings) -> Iterator[None]:
+    """End by making the sums that imported or removed sales have outdated, so that the first report need not."""
+    sums = SalesSums(settings)
+    yield
+    if sums.lacks_import:
+        try:
+            with showing_task("Summing the sales for the reports"):
+                sums.wait_and_catch_up()
+        except KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown:
+            out.print("The sales are not all summed yet. The store does that within a quarter of an hour.")
 
 
 def _offer_next_steps(sheet: Sheet, file: Path, options: dict[str, Any], shown: int) -> None:
@@ -265,7 +270,7 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
     target = _target_of(settings)
     while True:
         try:
-            with file.open("rb") as source, ExitStack() as stack, _progress("Reading the file", None):
+            with file.open("rb") as source, ExitStack() as stack, showing_task("Reading the file"):
                 orders = options["orders"] and stack.enter_context(options["orders"].open("rb"))
                 sheet = reading.read(source, target, hints=_hints_of(options, settings), limits=LIMITS, orders=orders)
         except SpreadsheetUnreadable as error:
@@ -313,7 +318,7 @@ def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
 
 def _preview(sender: sending.Sender, shown: int) -> None:
     """Show what would become of each row. Of those that were sent before, only the refused ones are shown."""
-    with _progress("Comparing with the store", sender.sheet.accepted) as advance:
+    with showing_task("Comparing with the store", sender.sheet.accepted) as advance:
         sender.preview(
             partial(_show_row, sender, {LineOutcome.CREATED, LineOutcome.CHANGED, LineOutcome.REFUSED}, shown), advance
         )
@@ -363,7 +368,7 @@ def _explain_empty_import(sender: sending.Sender) -> None:
 
 def _run(sender: sending.Sender, shown: int) -> None:
     try:
-        with _progress("Importing", sender.sheet.accepted) as advance:
+        with showing_task("Importing", sender.sheet.accepted) as advance:
             sender.run(partial(_show_row, sender, {LineOutcome.REFUSED, LineOutcome.UNKNOWN}, shown), advance)
     except (KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown) as error:
         why = "Interrupted." if isinstance(error, KeyboardInterrupt) else error.message
@@ -406,7 +411,7 @@ def _show_row(sender: sending.Sender, outcomes: set[str], shown: int, line: Line
         out.print(f"  {describe_outcome(sender.sheet, line, done)}")
 
 
-def _undo(reference: str, shown: int, file_name: str = "") -> None:
+def _undo(settings: Settings, reference: str, shown: int, file_name: str = "") -> None:
     """Undo all batches with a reference, the newest first."""
     headers = list(imports.find_batches(reference))
     if not headers:
@@ -415,7 +420,7 @@ def _undo(reference: str, shown: int, file_name: str = "") -> None:
         raise click.ClickException(f"Nothing was imported as “{reference}”{advice}")
     counts: Counter[str] = Counter()
     earlier = 0
-    with _progress("Taking back", len(headers)) as advance:
+    with _renewing_sums(settings), showing_task("Taking back", len(headers)) as advance:
         for header in headers:
             earlier += sending.count_undone(header)
             for line in sending.undo(header.batch_id).lines:

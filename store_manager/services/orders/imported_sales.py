@@ -15,6 +15,7 @@ from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import Contended, field_error
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import LinePricing, Terms
@@ -31,6 +32,9 @@ from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from decimal import Decimal
+
+
+_changed_at: StoreCache[datetime | None] = StoreCache(lambda: None)
 
 
 @dataclass(frozen=True)
@@ -131,6 +135,7 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
     )
     key = IdempotencyKey(order_id, sale.digest, timedelta(0))
     settling.ensure_settled(placing.submit(lambda _id, _at: Draft(order, {}), key))
+    _changed_at.value = clocks.now()
     return not key.replayed
 
 
@@ -173,4 +178,10 @@ def remove(order_id: UUID) -> bool:
             raise Contended("Another request has just changed this order; nothing was changed.")
     sales_sums.note_change(order.head.created_at)
     order_listings.remove(order)
+    _changed_at.value = clocks.now()
     return True
+
+
+def find_last_change() -> datetime | None:
+    """Return when this process has last added or removed a sale (naive UTC), and so outdated the sums of its time."""
+    return _changed_at.value

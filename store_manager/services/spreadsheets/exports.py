@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from functools import partial
+from dataclasses import dataclass
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from store_manager.models.locations import MAIN
@@ -12,7 +13,7 @@ from store_manager.services.shop import shop
 from store_manager.services.spreadsheets import writing
 from store_manager.services.spreadsheets.layout import own_exports
 from store_manager.services.spreadsheets.layout.kinds import PACK_FIELDS
-from store_manager.services.stock import stock_lists
+from store_manager.services.stock import balances
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -22,56 +23,82 @@ if TYPE_CHECKING:
     from store_manager.services.requests.paging import Page
     from store_manager.services.spreadsheets.writing import Value
 
+PAGE_SIZE = 100
 
-def write(file: BinaryIO, what: str, *, is_workbook: bool) -> None:
-    """Write one of `own_exports.COLUMNS` to a file, sorted by SKU or e-mail address.
+
+@dataclass(frozen=True)
+class Export:
+    """Sorted rows, which wait in a temporary file. They can be written once."""
+
+    what: str
+    columns: tuple[str, ...]
+    rows: Iterator[list[Value]]
+    count: int
+
+    def write(self, file: BinaryIO, on_rows: Callable[[int], None], *, is_workbook: bool) -> None:
+        """Write the rows to a file, and tell `on_rows` how many more are written."""
+        with writing.open_writer(file, self.what, is_workbook=is_workbook, columns=self.columns) as writer:
+            for row in self.rows:
+                writer.write(row[: len(self.columns)])
+                on_rows(1)
+
+
+def read(what: str, on_rows: Callable[[int], None]) -> Export:
+    """Read one of `own_exports.COLUMNS`, sorted by SKU or e-mail address. Tell `on_rows` how many more are read.
 
     Only a chain gets the column of the location, and only a store with packs gets the columns of packs.
     """
     read_rows, key = _SOURCES[what]
     columns = own_exports.COLUMNS[what]
     if what == "stock" and shop.read().is_chain:
-        read_rows, columns = _read_stock_by_location, (*columns, "location")
-    if what == "products" and not any(one.pack_of for one in _read_all(products.find_page)):
-        columns = columns[: -len(PACK_FIELDS)]
-    with writing.open_writer(file, what, is_workbook=is_workbook, columns=columns) as writer:
-        for row in writing.sort_rows(read_rows(), key):
-            if not any(row[len(columns) :]):  # else it is a pack that was created during the export
-                writer.write(row[: len(columns)])
+        columns = (*columns, "location")
+    lacks_packs = what == "products"
+    count = 0
+
+    def read_and_note() -> Iterator[list[Value]]:
+        nonlocal lacks_packs, count
+        for row in read_rows():
+            lacks_packs = lacks_packs and not any(row[-len(PACK_FIELDS) :])
+            count += 1
+            on_rows(1)
+            yield row
+
+    rows = writing.sort_rows(read_and_note(), key)
+    return Export(what, columns[: -len(PACK_FIELDS)] if lacks_packs else columns, rows, count)
+
+
+def _read_pages[T](find_page: Callable[..., Page[T]]) -> Iterator[list[T]]:
+    page = find_page(limit=PAGE_SIZE, cursor=None)
+    yield page.items
+    while page.next is not None:
+        page = find_page(limit=PAGE_SIZE, cursor=page.next)
+        yield page.items
 
 
 def _read_all[T](find_page: Callable[..., Page[T]]) -> Iterator[T]:
-    cursor: str | None = None
-    while True:
-        page = find_page(limit=100, cursor=cursor)
-        yield from page.items
-        cursor = page.next
-        if cursor is None:
-            return
+    return chain.from_iterable(_read_pages(find_page))
 
 
 def _read_products() -> Iterator[list[Value]]:
-    for one in _read_all(products.find_page):
-        values = {name: getattr(one, name) for name in own_exports.COLUMNS["products"]}
-        if one.pack_of:  # another store knows the base product only by its SKU
-            values["pack_of"] = packs.label_of_base(one, packs.find_for_sale([one.pack_of]))[0]
-        yield [writing.cell_of(value) for value in values.values()]
+    for page in _read_pages(products.find_page):
+        bases = packs.find_for_sale({one.pack_of for one in page if one.pack_of})
+        for one in page:
+            values = {name: getattr(one, name) for name in own_exports.COLUMNS["products"]}
+            if one.pack_of:  # another store knows the base product only by its SKU
+                values["pack_of"] = packs.label_of_base(one, bases)[0]
+            yield [writing.cell_of(value) for value in values.values()]
 
 
 def _read_stock() -> Iterator[list[Value]]:
-    for one in _read_all(stock_lists.overview):
-        units = one.stock.on_hand if one.counted else None
-        yield [one.product.sku, one.product.barcode, one.product.name, units]
-
-
-def _read_stock_by_location() -> Iterator[list[Value]]:
     """Yield a row for each product at the main location, and for each counted stock at another open one."""
-    for location in shop.current().all_locations:
-        find_page = partial(stock_lists.overview, location=location.location)
-        for one in () if location.closed else _read_all(find_page):
-            if one.counted or location.location == MAIN:
-                units = one.stock.on_hand if one.counted else None
-                yield [one.product.sku, one.product.barcode, one.product.name, units, location.name]
+    open_locations = [location for location in shop.current().all_locations if not location.closed]
+    for page in _read_pages(products.find_page):
+        for location in open_locations:
+            stocks = balances.find_many((one.product_id for one in page), location.location)
+            for one in page:
+                stock = stocks.get(one.product_id)
+                if stock or location.location == MAIN:
+                    yield [one.sku, one.barcode, one.name, stock.on_hand if stock else None, location.name]
 
 
 def _read_prices() -> Iterator[list[Value]]:

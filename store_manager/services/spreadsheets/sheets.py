@@ -30,6 +30,9 @@ SPOOLED = 8 << 20
 
 MAX_ROWS_NAMED = 10
 
+COMPARED = ("name", "price", "cost", "category")
+"""The values of a product whose change can surprise an owner."""
+
 QUESTIONS = ("no_such_product", "several_products", "doubtful_product", "no_case_size", "no_unit", "unusual_cost")
 """The reasons for which a row waits for an answer. Its cells may well be right."""
 
@@ -121,6 +124,8 @@ class Line:
     depends_on: tuple[int, ...] = ()
     """The other rows that it takes values from."""
     product_name: str = ""
+    stored: dict[str, Any] | None = None
+    """The `COMPARED` values of its product on sale, if the reader has looked that up."""
 
 
 class Named(NamedTuple):

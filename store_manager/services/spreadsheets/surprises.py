@@ -68,14 +68,24 @@ def find(sheet: Sheet, target: Target) -> list[Surprise]:
 
 
 def _pair_with_products(sheet: Sheet, target: Target) -> Iterator[tuple[Line, Product | None]]:
-    """Yield each line that is not refused with the product that it changes or restores; None for a new product."""
-    for _, lines in imports.split(sheet):
+    """Yield each line that may surprise with the product that it changes or restores; None for a new product."""
+    for _, piece in imports.split(sheet):
+        lines = [line for line in piece if not _keeps_stored_values(line)]
         products = target.find_products([_code_of(line) for line in lines])
         pairs = list(zip(lines, products, strict=True))
         unknown = [line.values for line, product in pairs if product is None]
         restored_by_sku = target.find_restored(unknown) if sheet.kind.name == kinds.PRODUCTS else {}
         for line, product in pairs:
             yield line, restored_by_sku.get(line.values.get("sku", ""), product)
+
+
+def _keeps_stored_values(line: Line) -> bool:
+    """Tell whether a line is known to change nothing that `_compare` looks at. Its product is then not read again."""
+    if line.stored is None:
+        return False
+    given = {name: line.values[name] for name in line.stored if name in line.values}
+    amounts = {name: Decimal(given[name]) for name in _Amounts._fields if name in given}
+    return line.stored == line.stored | given | amounts
 
 
 def _code_of(line: Line) -> dict[str, str]:

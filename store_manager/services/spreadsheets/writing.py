@@ -7,16 +7,16 @@ import io
 import json
 import re
 from abc import ABC, abstractmethod
+from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
-from tempfile import SpooledTemporaryFile
 from typing import TYPE_CHECKING, Any, cast
 
 from store_manager.services.spreadsheets.formats.cells import needs_apostrophe, trim
 from store_manager.services.spreadsheets.formats.escapes import escape
 from store_manager.services.spreadsheets.layout.own_exports import COLUMNS
-from store_manager.services.spreadsheets.sheets import SPOOLED
+from store_manager.services.spreadsheets.sheets import Spool
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -142,16 +142,16 @@ class _SpooledRow:
 
 
 def sort_rows(rows: Iterable[list[Value]], key_of: Callable[[list[Value]], str]) -> Iterator[list[Value]]:
-    """Yield rows in the order of their keys; only the keys are kept in memory."""
-    with SpooledTemporaryFile(SPOOLED) as spool:
-        spooled = []
-        for row in rows:
-            spooled.append(_SpooledRow(key_of(row), spool.tell()))
-            tagged = [{"decimal": str(value)} if isinstance(value, Decimal) else value for value in row]
-            spool.write(json.dumps(tagged).encode() + b"\n")
-        for entry in sorted(spooled, key=lambda one: one.key):
-            spool.seek(entry.start)
-            yield [
-                Decimal(value["decimal"]) if isinstance(value, dict) else value
-                for value in json.loads(spool.readline())
-            ]
+    """Read all rows at once, and return them in the order of their keys. Only the keys are kept in memory."""
+    spool: Spool[list[Value]] = Spool()
+    with ExitStack() as on_failure:
+        on_failure.callback(spool.close)
+        spooled = [_SpooledRow(key_of(row), spool.add(row)) for row in rows]
+        on_failure.pop_all()
+    return _read_spooled(spool, sorted(spooled, key=lambda one: one.key))
+
+
+def _read_spooled(spool: Spool[list[Value]], spooled: list[_SpooledRow]) -> Iterator[list[Value]]:
+    with closing(spool):
+        for entry in spooled:
+            yield spool.get(entry.start)

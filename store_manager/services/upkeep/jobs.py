@@ -16,14 +16,14 @@ from store_manager.services.access import callers
 from store_manager.services.batches import renamings
 from store_manager.services.catalogue import supplier_names
 from store_manager.services.events import deliveries, watermark
-from store_manager.services.indexes import sales_sums, sales_totals
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.orders import address_expiry
 from store_manager.services.recovery import recovery
-from store_manager.services.shop import locations, regions, shop
+from store_manager.services.shop import shop
 from store_manager.services.system import alarms, disks, upgrades
 from store_manager.services.upkeep import alarm_mails, automatic_closings, currency_changes
+from store_manager.services.upkeep.sales_summing import SalesSums
 from store_manager.services.valuation import valuations
 
 if TYPE_CHECKING:
@@ -63,7 +63,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("commits", sending.wait_and_send, deliveries.AT_ONCE_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
         Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed", jitter=0.3),
-        Job("sales-sums", _SalesSums(settings).catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
+        Job("sales-sums", SalesSums(settings).catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
         ),
@@ -125,14 +125,3 @@ def _watch_machine(settings: Settings) -> None:
 def _recover(limits: recovery.Limits) -> None:
     for one in watermark.recover_and_advance(limits, shares=True):
         log.info("order_recovered", purpose=one.purpose, **{one.key_name: str(one.key)}, finished=one.finished)
-
-
-class _SalesSums:
-    """Remembers until when this process has seen the sums of sales complete."""
-
-    def __init__(self, settings: Settings) -> None:
-        self._settings, self._done = settings, sales_totals.EPOCH
-
-    def catch_up(self) -> None:
-        timezones = locations.list_timezones(regions.timezone_of(self._settings))
-        self._done = sales_sums.make_missing(timezones, since=self._done)

@@ -1,5 +1,6 @@
 """The command line, for tests of imports."""
 
+from datetime import timedelta
 from unittest.mock import create_autospec
 
 import pytest
@@ -7,11 +8,13 @@ from click.testing import CliRunner
 
 from store_manager.cli import main
 from store_manager.database import connections
+from store_manager.services.indexes import sales_sums
 
 
 @pytest.fixture
 def command(monkeypatch, tmp_path):
     """Run a command on the connection of this process. `content` becomes the file that is its last argument."""
+    monkeypatch.setattr(sales_sums, "MAX_CLOCK_SKEW", timedelta(0))  # an import of past sales would wait that long
     monkeypatch.setattr(connections, "connect", lambda _: create_autospec(connections.Database, instance=True))
 
     def run(*verb, content=None, status=0):

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from store_manager.models.batches import MAX_LINES
 from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.spreadsheets.faults import Fault, show_amount
-from store_manager.services.spreadsheets.sheets import Item, ItemState, Named, Sheet
+from store_manager.services.spreadsheets.sheets import COMPARED, Item, ItemState, Named, Sheet
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -101,7 +101,10 @@ def check_catalogue(rows: Iterator[Row], source: Source) -> Iterator[Row]:
         rows_with_cost = [row for row in next_rows if _sets_cost(row)]
         products = source.target.find_products([{"sku": row.values["sku"]} for row in rows_with_cost])
         for row, product in zip(rows_with_cost, products, strict=True):
-            if product and _replaces_visible_cost(row, product, source.target):
+            if product is None:
+                continue
+            row.line.stored = {name: getattr(product, name) for name in COMPARED}
+            if _replaces_visible_cost(row, product, source.target):
                 _check_new_cost(row, product, source)
         yield from next_rows
 
