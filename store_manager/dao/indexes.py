@@ -185,7 +185,8 @@ def remove(
     Consistency: the write level. Idempotent. Partitions: those of the rows.
     """
     until = clocks.system_time() + timedelta(seconds=SETTLED_S) if for_good else None
-    send([*(row.removal(until or (as_of if row.table.is_dated else None)) for row in rows), *others])
+    removals = (row.removal(until or (as_of if row.table.is_dated else None)) for row in rows)
+    shared_writes.send([*removals, *others])
     for row in rows:
         row.table.note_removed(row)
 

@@ -15,6 +15,7 @@ from store_manager.services.batches import waves
 from store_manager.services.catalogue import products
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock.flows import UNDO_NOTE
+from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable, Mapping
@@ -112,6 +113,9 @@ class Kind(ABC):
     def undo_together(self, batch: Batch, lines: list[Line]) -> None:  # noqa: B027 - most lines stand alone
         """Reverse those of these lines that share a write, and note them as `CHANGED`. Raises no `StoreError`."""
 
+    def prepare_undo(self, batch: Batch, lines: list[Line]) -> None:  # noqa: B027 - most lines go alone
+        """Fill the `prepared` of those recorded lines whose undos can go through their steps together."""
+
     @abstractmethod
     def undo(self, batch: Batch, line: Line) -> str:
         """Reverse a line, or find that it never was done; return the outcome."""
@@ -169,6 +173,11 @@ class RoutedKind(Kind):
         for kind, own in self._split(lines):
             kind.undo_together(batch, own)
 
+    def prepare_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Ask each kind."""
+        for kind, own in self._split(lines):
+            kind.prepare_undo(batch, own)
+
     def undo(self, batch: Batch, line: Line) -> str:
         """Let the kind of the line reverse it."""
         return self._kind_of(line).undo(batch, line)
@@ -187,6 +196,13 @@ def find_products(lines: list[Line]) -> list[Product | None]:
         if len(of_line) != 1:
             line.note_error(_unclear_product_error(name, of_line))
     return [of_line[0] if len(of_line) == 1 else None for of_line in found]
+
+
+def find_products_again(lines: list[Line]) -> None:
+    """Give each recorded line its `product`, if that is still on sale."""
+    found = lookups.find_many(products.PRODUCTS, [line.planned_id for line in lines])
+    for line in lines:
+        line.product = found.get(line.planned_id)
 
 
 def _unclear_product_error(name: ProductName, found: list[Product]) -> RequestInvalid | ReferenceInvalid:

@@ -14,13 +14,15 @@ from store_manager.models.exposure import changeable_columns
 from store_manager.models.locations import MAIN
 from store_manager.models.products import DETAIL_DEFAULTS, FIXED, Product
 from store_manager.services.batches import new_products, product_stocks, restored_products, steps, stock_lines, waves
-from store_manager.services.batches.kinds import ProductName, find_named
+from store_manager.services.batches.kinds import ProductName, find_named, find_products_again
+from store_manager.services.batches.lines import VALUES
 from store_manager.services.batches.product_stocks import STOCK_FIELDS, GivenStock
-from store_manager.services.batches.product_value_lines import end_open_price, prepare_values
+from store_manager.services.batches.product_value_lines import end_open_price, prepare_former_values, prepare_values
 from store_manager.services.batches.resources import (
     ResourceKind,
     changed_since_error,
     has_values,
+    send_prepared,
 )
 from store_manager.services.catalogue import ordered_products, products, rules
 from store_manager.services.shop import shop
@@ -31,6 +33,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
     from uuid import UUID
 
+    from store_manager.models.stocks import Stock, StockId
     from store_manager.services.batches.kinds import Batch
     from store_manager.services.batches.lines import Line
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -153,7 +156,7 @@ class ProductKind(ResourceKind[Product]):
                 changed_product = line.product.replace(**value_line.after or {})
                 counts += product_stocks.list_planned_counts(replace(line, product=changed_product))
         waves.prepare_each(value_lines, prepare_values)
-        stock_lines.prepare_counts(batch, counts)
+        stock_lines.prepare_requests(batch, counts)
 
     def _create_pack(self, batch: Batch, line: Line) -> str:
         line.after = (line.after or {}) | _find_base(_GivenBase.of(line.given), is_needed=True)
@@ -183,6 +186,25 @@ class ProductKind(ResourceKind[Product]):
         """Create a product in the store's currency."""
         return products.create(line.after or {}, batch.currency, key)
 
+    def prepare_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Prepare the undo of each line that neither switched the tracking of its product nor restored it."""
+        usual = [line for line in lines if not (_switches_tracking(line) or restored_products.is_planned(line))]
+        find_products_again(usual)
+        shop.read()  # another server may just have opened a location
+        seen = stock_lines.find_stocks([located for line in usual for located in _list_stocks_to_undo(line)])
+        waves.prepare_each(usual, partial(self._prepare_undo, batch, seen))
+
+    def _prepare_undo(self, batch: Batch, seen: dict[StockId, Stock], line: Line) -> None:
+        if line.product is None:
+            return
+        is_creation = line.before is None
+        self._require_unchanged(line, line.product)
+        stock_lines.prepare_undo(batch, _list_stocks_to_undo(line), seen, must_be_unused=is_creation)
+        if is_creation:
+            line.prepared[VALUES] = products.prepare_retiring_unused(line.product)
+        else:
+            prepare_former_values(product_stocks.without_stock(line))
+
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""
         if _switches_tracking(line) and self._has_new_tracking(line):
@@ -197,36 +219,51 @@ class ProductKind(ResourceKind[Product]):
         product = self.find_created(line)
         if product is None:  # it was retired since, or never created
             return LineOutcome.UNCHANGED
+        self._require_unchanged(line, product)
+        if line.product is not None and line.product.version != product.version:
+            line.prepared.clear()  # its movements assume the product as it was
         if line.before is None:
             return self._undo_creation(batch, line, product)
-        return self._undo_change(batch, line, product)
+        return self._undo_change(batch, line)
+
+    def _require_unchanged(self, line: Line, product: Product) -> None:
+        """Raise `VersionStale` if others have changed a product that a line has created, or the values that it set."""
+        value_line = product_stocks.without_stock(line)
+        after = value_line.after or {}
+        if value_line.before is None:
+            unset = dict.fromkeys((*self.changeable, "requested_claims")) | DETAIL_DEFAULTS
+            is_unchanged = product.updated_at == product.created_at or has_values(product, unset | after)
+        else:
+            is_unchanged = has_values(product, after) or has_values(product, value_line.before)
+        if not is_unchanged:
+            raise changed_since_error()
 
     def _has_new_tracking(self, line: Line) -> bool:
         """Tell whether the product has the tracking that a line gave it, so that an undo would switch it."""
         product = self.resource.rows.find(line.planned_id)
         return product is not None and product.tracked != (line.before or {})["tracked"]
 
-    def _undo_change(self, batch: Batch, line: Line, product: Product) -> str:
-        """Undo the counts of a line, and then its values. Raises `VersionStale` first if others have changed those."""
-        value_line = product_stocks.without_stock(line)
-        if not (has_values(product, value_line.after or {}) or has_values(product, value_line.before or {})):
-            raise changed_since_error()
-        counted = [replace(line, location=location) for location in product_stocks.list_planned_locations(line)]
-        has_moved = stock_lines.undo_units(batch, counted)
-        outcome = super().undo(batch, value_line)
+    def _undo_change(self, batch: Batch, line: Line) -> str:
+        """Undo the counts of a line, and then its values."""
+        has_moved = stock_lines.undo_units(batch, _list_stocks_to_undo(line))
+        outcome = super().undo(batch, product_stocks.without_stock(line))
         return LineOutcome.CHANGED if has_moved else outcome
 
     def _undo_creation(self, batch: Batch, line: Line, product: Product) -> str:
-        """Take the units off a new product, and retire it. Raises if others have changed, stocked or ordered it."""
-        unset = dict.fromkeys((*self.changeable, "requested_claims")) | DETAIL_DEFAULTS
-        as_created = unset | (product_stocks.without_stock(line).after or {})
-        if product.updated_at != product.created_at and not has_values(product, as_created):
-            raise changed_since_error()
-        everywhere = [replace(line, location=location.location) for location in shop.read().all_locations]
-        has_moved = stock_lines.undo_units(batch, everywhere, must_be_unused=True)
+        """Take the units off a new product, and retire it. Raises if others have stocked or ordered it."""
+        has_moved = stock_lines.undo_units(batch, _list_stocks_to_undo(line), must_be_unused=True)
+        if send_prepared(self.resource, line):
+            return LineOutcome.CHANGED
         # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
         products.retire_unused(product.product_id, None if has_moved else product.version)
         return LineOutcome.CHANGED
+
+
+def _list_stocks_to_undo(line: Line) -> list[Line]:
+    """Return a copy of a line for each location that it has counted. That of a new product concerns all locations."""
+    if line.before is None:
+        return [replace(line, location=one.location) for one in shop.current().all_locations]
+    return [replace(line, location=location) for location in product_stocks.list_planned_locations(line)]
 
 
 def _switches_tracking(line: Line) -> bool:

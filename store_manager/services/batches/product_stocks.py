@@ -5,7 +5,7 @@ The line's `before` and `after` have the units at its own location as `quantity`
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid
@@ -14,6 +14,7 @@ from store_manager.services.batches import stock_lines
 from store_manager.services.batches.stock_lines import Count, StockRequest
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
+from store_manager.utils.records import replace
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -123,14 +124,20 @@ def plan_counts(lines: list[Line]) -> None:
     """
     lines_by_number = {line.number: line for line in lines}
     counts = [count for line in lines if line.problem is None for count in list_given_counts(line)]
-    initial_counts = [count for count in counts if count.change.is_initial]
-    recounts = [count for count in counts if not count.change.is_initial]
+    initial_counts = [count for count in counts if _starts_at_zero(count)]
+    recounts = [count for count in counts if not _starts_at_zero(count)]
     for count, change in [*_preview_initial_counts(initial_counts), *_preview_recounts(recounts)]:
         note_units(lines_by_number[count.line.number], count.line.location, change)
     for count in counts:
         line = lines_by_number[count.line.number]
         if line.problem is None:
             line.problem = count.line.problem
+
+
+def _starts_at_zero(count: StockRequest[Count]) -> bool:
+    """Tell whether a count is only for a stock that was never counted. That of a new product is, unless it is dated."""
+    is_new_product = count.line.before is None
+    return count.change.is_initial or (is_new_product and count.change.counted_at is None)
 
 
 def _preview_initial_counts(counts: list[StockRequest[Count]]) -> Iterator[tuple[StockRequest[Count], UnitsChange]]:

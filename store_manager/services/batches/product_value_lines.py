@@ -12,7 +12,7 @@ from store_manager.models.exposure import exposure_of
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.services.batches import resources, waves
-from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, find_products, find_products_again, refuse_repeated
 from store_manager.services.batches.lines import VALUES
 from store_manager.services.catalogue.products import PRODUCTS, prepare_change
 from store_manager.services.shop import locations, shop
@@ -58,6 +58,11 @@ class ProductValuesKind(Kind):
     def do(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Set the new values."""
         return resources.change_values(PRODUCTS, line)
+
+    def prepare_undo(self, batch: Batch, lines: list[Line]) -> None:  # noqa: ARG002 - as other kinds
+        """Prepare the former values."""
+        find_products_again(lines)
+        waves.prepare_each(lines, prepare_former_values)
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Restore the former values."""
@@ -126,6 +131,15 @@ def _list_prices(product: Product) -> tuple[Decimal, Decimal]:
 def prepare_values(line: Line) -> None:
     """Prepare the write of a line's new values, on the version that its plan has read."""
     if line.product is not None and line.after and (change := prepare_change(line.product, line.after)):
+        line.prepared[VALUES] = change
+
+
+def prepare_former_values(line: Line) -> None:
+    """Prepare the write of a line's former values, if its product still has the new ones."""
+    product = line.product
+    if product is None or not line.before or not resources.has_values(product, line.after or {}):
+        return
+    if not resources.has_values(product, line.before) and (change := prepare_change(product, line.before)):
         line.prepared[VALUES] = change
 
 

@@ -53,7 +53,7 @@ class ResourceKind[RowT: UniqueModel](Kind):
         refuse_changed_since_preview(lines)
         refuse_repeated(lines, self._things_of)
         # Decided before any line runs: otherwise a value that another line releases would be free only by chance.
-        possible = [line for line in lines if line.problem is None]
+        possible = [line for line in lines if line.problem is None and line.after]
         id_column = self.resource.indexed.id_column
         wanted = [self.resource.model(**line.after or {}, **{id_column: line.planned_id}) for line in possible]
         for line, taken in zip(possible, lookups.find_taken(self.resource, wanted), strict=True):
@@ -91,7 +91,8 @@ class ResourceKind[RowT: UniqueModel](Kind):
     def _things_of(self, line: Line) -> Iterator[Hashable]:
         """Yield what no two lines may be about: a row, and each unique value."""
         yield line.planned_id
-        yield from self.resource.claims_of(self.resource.model(**line.after or {}))
+        if line.after:
+            yield from self.resource.claims_of(self.resource.model(**line.after))
 
     def _set_id(self, line: Line, key: UUID) -> None:
         line.product_id = key
@@ -155,11 +156,8 @@ def change_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line)
     """Change a row that still has the values that the line was planned with; return the outcome."""
     if not line.after:
         return LineOutcome.UNCHANGED
-    if prepared := line.prepared.pop(VALUES, None):
-        outcomes.locate(f"{resource.path}/{line.planned_id}")
-        if prepared.send():
-            return LineOutcome.CHANGED
-        line.prepared.clear()  # its counts assume the product as it was
+    if send_prepared(resource, line):
+        return LineOutcome.CHANGED
     # A colleague may have set the same values since the plan. An undo of this batch must leave those.
     has_changed = _replace(resource, line.planned_id, line.before or {}, line.after) or line.was_tried
     return LineOutcome.CHANGED if has_changed else LineOutcome.UNCHANGED
@@ -167,11 +165,21 @@ def change_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line)
 
 def restore_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line) -> str:
     """Give a row its former values, if it still has those of the line; return the outcome."""
-    return (
-        LineOutcome.CHANGED
-        if _replace(resource, line.planned_id, line.after or {}, line.before or {})
-        else LineOutcome.UNCHANGED
-    )
+    if send_prepared(resource, line) or _replace(resource, line.planned_id, line.after or {}, line.before or {}):
+        return LineOutcome.CHANGED
+    return LineOutcome.UNCHANGED
+
+
+def send_prepared[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line) -> bool:
+    """Send the write that a line has prepared for its row. Return False if it has none, or if the row has changed."""
+    prepared = line.prepared.pop(VALUES, None)
+    if prepared is None:
+        return False
+    outcomes.locate(f"{resource.path}/{line.planned_id}")
+    if prepared.send():
+        return True
+    line.prepared.clear()  # its counts assume the product as it was
+    return False
 
 
 def _replace[RowT: UniqueModel](

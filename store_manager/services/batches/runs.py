@@ -2,8 +2,8 @@
 
 1. What each line names is read, and the batch is written with what each line will change.
 2. The lines are done, some at a time in parallel, each as the single call does it, and once under an id of its own.
-   New products go through the steps of their creation together (`new_products`). New values and counts share their
-   plain writes (`waves`).
+   New products go through the steps of their creation together (`new_products`). New values, counts, adjustments
+   and their undos share their plain writes (`waves`).
 3. The outcomes are written, all by one statement.
 
 If the process dies between two lines, the record names every line that may have been done, without an outcome:
@@ -46,7 +46,7 @@ from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
-from store_manager.services.batches import categories, records, steps
+from store_manager.services.batches import categories, records, steps, waves
 from store_manager.services.batches.arrived_lines import ArrivedKind, has_arrived
 from store_manager.services.batches.balance_lines import (
     CREDIT,
@@ -373,7 +373,7 @@ def undo(batch_id: UUID) -> Batch:
         with steps.share_of_time(SHARE_OF_LINES):
             kind.undo_together(batch, todo)
             left = [line for line in todo if line.taken_back != LineOutcome.CHANGED]
-            steps.act_on_each(left[::-1], partial(kind.undo, batch), noted_as="taken_back")
+            waves.run(left[::-1], partial(kind.prepare_undo, batch), partial(kind.undo, batch), noted_as="taken_back")
         records.finish(batch, todo)
         return batch
 

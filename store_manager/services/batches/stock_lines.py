@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import Enum, auto
 from itertools import takewhile
 from typing import TYPE_CHECKING
@@ -32,7 +32,7 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import Action, MovementReason, StockPlace
 from store_manager.services.batches import waves
-from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, find_products, find_products_again, refuse_repeated
 from store_manager.services.catalogue import products
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
@@ -49,6 +49,7 @@ from store_manager.services.stock.flows import (
 from store_manager.services.stock.lots import at_unit_cost
 from store_manager.services.stock.operations import Operation
 from store_manager.services.system import upgrades
+from store_manager.utils.records import replace
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -58,6 +59,9 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import LedgerMovement, MovementColumns, Stock, StockId, StockMovement
     from store_manager.services.batches.lines import Line
     from store_manager.services.indexes.change_plans import PreparedChange
+
+USUAL_LATER_MOVEMENTS = 10
+"""How many movements an undo reads first. Most stocks have had fewer since their batch."""
 
 
 @dataclass(frozen=True)
@@ -137,12 +141,18 @@ class StockKind(Kind):
             request.line.outcome = _note_units(request.line, expected)
 
     def prepare(self, batch: Batch, lines: list[Line]) -> None:
-        """Prepare the counts. An adjustment may depend on an earlier line, so it goes alone."""
-        prepare_counts(batch, [_read_request(line) for line in lines if line.product is not None and _is_count(line)])
+        """Prepare the movements."""
+        prepare_requests(batch, [_read_request(line) for line in lines if line.product is not None])
 
     def do(self, batch: Batch, line: Line) -> str:
         """Count or adjust the stock, once under the line's id."""
         return _note_units(line, change_units(batch, _read_request(line)))
+
+    def prepare_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Prepare the opposite movements."""
+        find_products_again(lines)
+        seen = find_stocks(lines)
+        waves.prepare_each(lines, lambda line: prepare_undo(batch, [line], seen))
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Add the units that the line removed, or remove those that it added; sales since then stay."""
@@ -164,7 +174,7 @@ def preview_units[ChangeT: Count | Adjustment](
 ) -> list[tuple[StockRequest[ChangeT], UnitsChange]]:
     """Return the requests that could be done now, each with its change. The lines of the others get their problems."""
     by_location: dict[str, list[tuple[StockRequest[ChangeT], Operation]]] = {}
-    seen = _find_stocks([request.line for request in requests if _is_dated_count(request.change)])
+    seen = find_stocks([request.line for request in requests if _is_dated_count(request.change)])
     for request in requests:
         try:
             operation = replace(_operation_of(request, uuid4(), seen), expected_version=None)
@@ -186,28 +196,33 @@ def _is_dated_count(change: Count | Adjustment) -> bool:
     return isinstance(change, Count) and change.counted_at is not None
 
 
-def prepare_counts(batch: Batch, counts: Sequence[StockRequest[Count | Adjustment]]) -> None:
-    """Prepare these counts, on the versions that one read finds."""
-    seen = _find_stocks([count.line for count in counts])
+def prepare_requests(batch: Batch, requests: Sequence[StockRequest[Count | Adjustment]]) -> None:
+    """Prepare these counts and adjustments, on the versions that one read finds."""
+    seen = find_stocks([request.line for request in requests])
+    waves.prepare_each(list(requests), lambda one: _prepare(one.line, _build_operation(batch, one, seen), seen))
 
-    def prepare(count: StockRequest[Count | Adjustment]) -> None:
-        line = count.line
-        place = _place_of(line)
-        operation = _build_operation(batch, count, seen)
-        if line.product is None:
-            return
-        prepared = balances.prepare_count(line.product, place, seen.get(place.stock_id), operation)
-        if prepared is not None:
-            line.prepared[line.location] = prepared
 
-    waves.prepare_each(list(counts), prepare)
+def _prepare(line: Line, operation: Operation, seen: dict[StockId, Stock]) -> None:
+    if line.product is None or not line.product.tracked:
+        return
+    place = _place_of(line)
+    prepared = balances.prepare_change(line.product, place, seen.get(place.stock_id), operation)
+    if prepared is not None:
+        line.prepared[line.location] = prepared
+
+
+def _send_prepared(line: Line) -> UnitsChange | None:
+    """Send the write that a line has prepared for its stock. Return None if it has none, or the stock has changed."""
+    prepared: PreparedChange[UnitsChange | None] | None = line.prepared.pop(line.location, None)
+    return None if prepared is None else prepared.send()
 
 
 def _place_of(line: Line) -> StockPlace:
     return StockPlace(line.planned_id, line.location)
 
 
-def _find_stocks(lines: list[Line]) -> dict[StockId, Stock]:
+def find_stocks(lines: list[Line]) -> dict[StockId, Stock]:
+    """Return the stocks of these lines, by a plain read."""
     return stock_rows.find_many(_place_of(line).stock_id for line in lines)
 
 
@@ -223,12 +238,7 @@ def change_units(batch: Batch, request: StockRequest[Count | Adjustment]) -> Uni
         done = balances.find_units_change(line.planned_id, movement_id, line.location, since=batch.head.created_at)
         if done is not None:
             return done
-    prepared: PreparedChange[UnitsChange | None] | None = line.prepared.pop(line.location, None)
-    if prepared is not None:
-        done = prepared.send()
-        if done is not None:
-            return done
-    return _decide_and_change(batch, request)
+    return _send_prepared(line) or _decide_and_change(batch, request)
 
 
 def _decide_and_change(batch: Batch, request: StockRequest[Count | Adjustment]) -> UnitsChange:
@@ -382,20 +392,38 @@ class _NoUndo(Enum):
     ALREADY_UNDONE = auto()
 
 
+def prepare_undo(batch: Batch, lines: list[Line], seen: dict[StockId, Stock], *, must_be_unused: bool = False) -> None:
+    """Prepare what `undo_units` writes, on the versions that were `seen`. Raises as it does, before any is prepared."""
+    undos = []
+    for line in lines:
+        stock = seen.get(_place_of(line).stock_id)
+        movements = list(balances.read_back(stock, since=_began_at(batch), first=USUAL_LATER_MOVEMENTS))
+        if stock and movements and movements[0].sequence == stock.version:  # a plain read may miss the last one
+            undos.append((line, _decide_undo(batch, line, stock, movements, must_be_unused=must_be_unused)))
+    for line, undo in undos:
+        if isinstance(undo, Operation):
+            _prepare(line, undo, seen)
+
+
 def undo_units(batch: Batch, lines: list[Line], *, must_be_unused: bool = False) -> bool:
     """Undo the movements of a line, once; return False if it moved no units. `lines` has it for each location.
 
     Raises `Conflict` if a stock was counted later, and with `must_be_unused` if others have stocked or ordered the
     product. Raises `RequestInvalid` if its location is closed.
     """
-    for line in lines[1:]:  # a refusal must come before the first change
-        _plan_undo(batch, line, must_be_unused=must_be_unused)
-    moved = [_undo_movement(batch, line, must_be_unused=must_be_unused) for line in lines]
+    further = [  # a refusal must come before the first change
+        line
+        for line in lines[1:]
+        if _plan_undo(batch, line, must_be_unused=must_be_unused) is not _NoUndo.NOTHING_MOVED
+    ]
+    moved = [_undo_movement(batch, line, must_be_unused=must_be_unused) for line in (*lines[:1], *further)]
     return any(moved)
 
 
 def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
     """Undo a line at its location. Return True if it is undone, now or earlier, and False if it moved no units."""
+    if _send_prepared(line):
+        return True
     for _ in conditional.attempts():
         planned = _plan_undo(batch, line, must_be_unused=must_be_unused)
         if isinstance(planned, _NoUndo):
@@ -407,10 +435,26 @@ def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
 
 
 def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation | _NoUndo:
+    """Read a line's stock at SERIAL, and do as `_decide_undo`."""
+    stock = balances.find(line.planned_id, line.location, serial=True)
+    if stock is None:
+        return _NoUndo.NOTHING_MOVED
+    movements = list(balances.read_back(stock, since=_began_at(batch)))
+    return _decide_undo(batch, line, stock, movements, must_be_unused=must_be_unused)
+
+
+def _began_at(batch: Batch) -> datetime:
+    """Return the earliest time that a movement of a batch may have."""
+    created_at: datetime = batch.head.created_at
+    return created_at - clocks.USUAL_SKEW
+
+
+def _decide_undo(
+    batch: Batch, line: Line, stock: Stock, movements: list[StockMovement | LedgerMovement], *, must_be_unused: bool
+) -> Operation | _NoUndo:
     """Return the operation that undoes a line's movement, or why none is needed. The first case that fits decides.
 
     case                                                              result
-    the stock was never counted                                       NOTHING_MOVED
     `must_be_unused`, and others have stocked or ordered it           Conflict
     an earlier call has undone the line                               ALREADY_UNDONE
     the line made no movement, or one that changed nothing            NOTHING_MOVED
@@ -425,10 +469,6 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     and it leaves 2. Had somebody counted the stock after the line, that count would
     stand, and the undo would raise `Conflict`.
     """
-    stock = balances.find(line.planned_id, line.location, serial=True)
-    if stock is None:
-        return _NoUndo.NOTHING_MOVED
-    movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
     movement_id = _movement_id_of(batch, line)
     former_undo_id = batch.operation_id_of(line, UNDO_REASON)  # the id of an undo that version 0.1.0 has stored
     earlier_undo = _find_movement(movements, undo_id_of(movement_id), former_undo_id)

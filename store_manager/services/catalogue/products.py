@@ -299,7 +299,9 @@ def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
     """
     by_id = lookups.find_many(PRODUCTS, [name["product_id"] for name in names if name.get("product_id")])
     by_sku = lookups.find_each(PRODUCTS, [_claims_of_sku(name["sku"]) if name.get("sku") else [] for name in names])
-    by_barcode = lookups.find_each(PRODUCTS, [_claims_of_scan(name.get("barcode") or "") for name in names])
+    by_barcode = lookups.find_each(
+        PRODUCTS, [_claims_of_scan(code) if (code := name.get("barcode")) else [] for name in names]
+    )
     found = [
         (by_id.get(name["product_id"]) if name.get("product_id") else None, *others)
         for name, *others in zip(names, by_sku, by_barcode, strict=True)
@@ -357,6 +359,11 @@ def retire(product_id: UUID, version: int | None) -> None:
 def retire_unused(product_id: UUID, version: int | None) -> None:
     """Retire a product that was created by mistake, so that its SKU scans as it did before. Raises as `retire`."""
     row_changes.end(_UNUSED_PRODUCTS, product_id, version)
+
+
+def prepare_retiring_unused(product: Product) -> PreparedChange[bool]:
+    """Prepare `retire_unused` for this version of a product on sale."""
+    return row_changes.prepare_end(_UNUSED_PRODUCTS, product)
 
 
 def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:

@@ -6,20 +6,21 @@ crash leaves a row too many, never one too few. Readers check each resource itse
 
 from __future__ import annotations
 
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import indexes as index_rows
+from store_manager.dao import shared_writes
 from store_manager.dao import write_times as write_time_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.requests import outcomes
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping
+    from collections.abc import Callable, Iterable, Iterator, Mapping
     from datetime import datetime
     from uuid import UUID
 
@@ -42,6 +43,13 @@ class Index[T]:
     of_unlisted: bool
     columns: tuple[str, ...]
     """If given, the rows depend only on these. A change of other columns then does not compute the rows."""
+
+
+class PreparedWrite(NamedTuple):
+    """A change whose new index rows are written. `tidy_up` follows if `write` returns True, and may come later."""
+
+    write: Callable[[], bool]
+    tidy_up: Callable[[], None]
 
 
 @dataclass(eq=False)
@@ -123,11 +131,14 @@ class IndexedResource[T]:
 
     def change(self, before: T, after: T, write: Callable[[], bool]) -> bool:
         """Change the indexes around `write`, which changes the resource; return whether `write` was applied."""
-        return self.prepare_change(before, after, write)()
+        prepared = self.prepare_change(before, after, write)
+        if is_applied := prepared.write():
+            prepared.tidy_up()
+        return is_applied
 
     def prepare_change(
         self, before: T, after: T, write: Callable[[], bool], *, afterwards: Iterable[BatchPart] = ()
-    ) -> Callable[[], bool]:
+    ) -> PreparedWrite:
         """Add the rows that a change needs, and return the rest of `change`.
 
         `after` must have a later `updated_at`. `afterwards` is sent with the removals.
@@ -138,15 +149,16 @@ class IndexedResource[T]:
         with outcomes.preparing():
             _send(index_rows.add, [row for row in new if row not in old], at, ())
         outdated = [row for row in old if row not in new and not row.table.keeps_rows]
+        dated = [row for row in outdated if row.table.is_dated]
+        undated = [row for row in outdated if not row.table.is_dated]
 
         def write_and_remove() -> bool:
-            if not write():
-                return False
-            with suppress(DatabaseUnavailable, OutcomeUnknown):
-                _send(index_rows.remove, outdated, at, afterwards)
-            return True
+            is_applied = write()
+            if is_applied and undated:  # a later removal of these could hide a row that has come back
+                _try_to_remove(undated, at, ())
+            return is_applied
 
-        return write_and_remove
+        return PreparedWrite(write_and_remove, partial(_try_to_remove, dated, at, afterwards))
 
     def remove(self, resource: T) -> None:
         """Remove the rows that a listed resource has in all indexes, as of now. Idempotent."""
@@ -165,10 +177,27 @@ def restore(rows: list[IndexRow]) -> None:
     _send(index_rows.add, rows, None, ())
 
 
+def _try_to_remove(rows: list[IndexRow], at: datetime, others: Iterable[BatchPart]) -> None:
+    with suppress(DatabaseUnavailable, OutcomeUnknown):
+        _send(index_rows.remove, rows, at, others)
+
+
 def _send(write: Callable[..., None], rows: list[IndexRow], at: datetime | None, others: Iterable[BatchPart]) -> None:
+    if shared_writes.is_collecting():  # the collector forms the batches
+        write(rows, as_of=at, others=others)
+        return
     shared, *own = index_rows.split(rows)
     batches = (partial(write, batch, as_of=at) for batch in own)
     parallel.run(partial(write, shared, as_of=at, others=others), *batches, pool="indexes")
+
+
+@contextmanager
+def sharing_writes() -> Iterator[None]:
+    """Collect the `shared_writes` of a block, and send them by partition at its end. They decide nothing."""
+    with outcomes.preparing():
+        with shared_writes.collecting() as parts:
+            yield
+        send_by_partition(parts)
 
 
 def send_by_partition(parts: Iterable[BatchPart]) -> None:

@@ -12,7 +12,7 @@ A count, an adjustment and a revaluation take the same steps:
 from __future__ import annotations
 
 from concurrent.futures import wait
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4, uuid5
@@ -54,6 +54,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import PRODUCTS, is_awaited, is_on_sale
 from store_manager.services.indexes import change_log, change_plans
+from store_manager.services.indexes.indexed_resources import sharing_writes
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
 from store_manager.services.stock import former_values
@@ -70,6 +71,8 @@ from store_manager.services.stock.operations import ANY_SHORTAGE, Balance, Decis
 from store_manager.services.stock.rules import decide
 from store_manager.services.system import upgrades
 from store_manager.services.unique_values import locks
+from store_manager.utils import parallel
+from store_manager.utils.records import replace
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -85,6 +88,8 @@ GROUP_COMMITS = GroupCommits()
 
 MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
+
+WRITES_AT_ONCE = 32
 
 ADDING_REASONS = (MovementReason.FOUND, MovementReason.RECEIVED, MovementReason.RETURNED)
 REMOVING_REASONS = (MovementReason.DAMAGED, MovementReason.LOST)
@@ -488,12 +493,16 @@ def preview_changes(operations: list[tuple[UUID, Operation]], location: str = MA
     return expected
 
 
-def prepare_count(
+def prepare_change(
     product: Product, place: StockPlace, head: Stock | None, operation: Operation
 ) -> change_plans.PreparedChange[UnitsChange | None] | None:
-    """Prepare the count of a tracked product on sale from a plain read. Return None if `change_units` must decide."""
-    operation = replace(operation, made_by=callers.caller_name(), place=place, product=product)
-    commit = GROUP_COMMITS.prepare_unqueued(place, head, operation)
+    """Prepare a count or an adjustment of a tracked product on sale, from a plain read.
+
+    Returns None if `change_units` must decide. Raises `RequestInvalid`.
+    """
+    require_valid(operation)
+    operation = replace(_with_cost(operation, product), made_by=callers.caller_name(), place=place, product=product)
+    commit = GROUP_COMMITS.prepare_unqueued(place, head, operation, product)
     if commit is None:
         return None
     movement = commit.completed[0].movement
@@ -551,16 +560,23 @@ def find_last_movement(
     return None
 
 
-def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockMovement | LedgerMovement]:
-    """Yield the movements of a stock since a time (naive UTC), newest first, and perhaps some older ones."""
+def read_back(
+    stock: Stock | None, *, since: datetime | None, first: int = MOVEMENTS_TOGETHER
+) -> Iterator[StockMovement | LedgerMovement]:
+    """Yield the movements of a stock since a time (naive UTC), newest first, and perhaps some older ones.
+
+    `first` is how many the first statement reads.
+    """
     if stock is None:
         return
     before = stock.version + 1
-    while movements := stock_rows.list_movements(stock, before=before, limit=MOVEMENTS_TOGETHER):
+    limit = first
+    while before > 1 and (movements := stock_rows.list_movements(stock, before=before, limit=limit)):
         yield from movements
         if since is not None and movements[-1].created_at < since:
             return
         before = movements[-1].sequence
+        limit = MOVEMENTS_TOGETHER
 
 
 # Committing operations
@@ -593,6 +609,30 @@ def run_together(operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOp
     if errors:
         raise next((error for error in errors if isinstance(error, OutcomeUnknown)), errors[0])
     return completed
+
+
+def run_sharing_writes(operations: Mapping[UUID, Operation], location: str) -> dict[UUID, CompletedOperation]:
+    """Do as `run_together` at one location, for the lines of a document. They share their reads and plain writes.
+
+    An operation whose stock has changed since that read, or that was done before, goes through the group commit.
+    """
+    located = locate(operations, location)
+    heads = find_many(located, location)
+    products = product_rows.find_many(located)
+    with sharing_writes():
+        prepared = {
+            key: GROUP_COMMITS.prepare_unqueued(StockPlace(key, location), heads.get(key), operation, products.get(key))
+            for key, operation in located.items()
+        }
+    completed: dict[UUID, CompletedOperation] = {}
+
+    def write(product_id: UUID) -> None:
+        commit = prepared[product_id]
+        if commit is not None and commit.write():
+            completed[product_id] = commit.completed[0]
+
+    parallel.run_each(write, list(prepared), at_once=WRITES_AT_ONCE, pool="batches of stocks")
+    return completed | run_together({key: operation for key, operation in located.items() if key not in completed})
 
 
 def fence(stock: Stock) -> None:

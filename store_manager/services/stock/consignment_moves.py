@@ -175,7 +175,7 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
                 value = found.moved_value if found.amount is None else abs(found.amount)
                 moved[product_id] = Moved(abs(found.delta), value, found.created_at, found.sequence)
     rest = {key: operation for key, operation in operations.items() if key not in moved}
-    for product_id, one in balances.run_together(balances.locate(rest, location)).items():
+    for product_id, one in balances.run_sharing_writes(rest, location).items():
         if one.movement is not None:
             moved[product_id] = Moved(
                 one.decision.held, one.decision.value, one.movement.created_at, one.movement.sequence

@@ -161,7 +161,9 @@ class GroupCommits:
             self._fail_queue(stock_id, error)
         return queued.future
 
-    def prepare_unqueued(self, place: StockPlace, head: Stock | None, operation: Operation) -> PreparedCommit | None:
+    def prepare_unqueued(
+        self, place: StockPlace, head: Stock | None, operation: Operation, product: Product | None
+    ) -> PreparedCommit | None:
         """Prepare the first attempt of an operation, for a caller that sends it itself and submits it if that fails.
 
         Returns None for an operation that would write nothing. The write gives way to a running group commit.
@@ -169,7 +171,7 @@ class GroupCommits:
         plan = _plan(place, head, [operation], set(), is_serial=False)
         if plan is None:
             return None
-        prepared = _prepare(place, head, plan, self._archiver.copied.value.get(place.stock_id))
+        prepared = _prepare(place, head, plan, self._archiver.copied.value.get(place.stock_id), product)
 
         def write() -> bool:
             if is_written := place.stock_id not in self._queues and prepared.write():
@@ -318,7 +320,7 @@ def _commit_operations(
         lost_races = len(failed_versions - {plan.before.version})
         if not plan.changes:
             return plan.completed, head, lost_races
-        prepared = _prepare(place, head, plan, copied)
+        prepared = _prepare(place, head, plan, copied, _known_product(operations))
         if prepared.write():
             prepared.tidy_up()
             return plan.completed, prepared.after, lost_races
@@ -378,10 +380,13 @@ def _time_movement(head: Stock | None) -> datetime:
 
 
 def _prepare(
-    place: StockPlace, head: Stock | None, plan: _Plan, copied: stock_rows.LedgerCopy | None
+    place: StockPlace, head: Stock | None, plan: _Plan, copied: stock_rows.LedgerCopy | None, product: Product | None
 ) -> PreparedCommit:
-    """Write what must come before a batch. The batch also deletes the `copied` movements."""
-    before, product = plan.before, _known_product(plan.operations)
+    """Write what must come before a batch. The batch also deletes the `copied` movements.
+
+    `product` saves a read for the lists of low stock, if the caller has just read it.
+    """
+    before = plan.before
     if copied is not None and copied.drained != before.drained:
         copied = None  # an earlier batch has deleted them
     after = plan.after

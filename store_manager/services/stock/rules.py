@@ -5,7 +5,6 @@ This module and `unit_rules` have only pure functions: no I/O and no clock. `ser
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.models.orders import FULFILMENT
@@ -14,6 +13,7 @@ from store_manager.services.requests.optimistic_locking import is_expected
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.operations import Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.unit_rules import accept, decide_units
+from store_manager.utils.records import replace
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

@@ -17,13 +17,12 @@ SHORT. With a `max_short` of 1 it is accepted: 6 are reserved, and one of them w
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.operations import BY_HAND, Balance, Decision, Finds, Operation, Refusal, Reservation
+from store_manager.utils.records import replace
 
 _CANCELLED = (OperationState.RELEASED, OperationState.VOID)
 

@@ -44,8 +44,11 @@ class UniqueColumn:
 
     def texts_in(self, row: UniqueModel) -> dict[ClaimKey, str]:
         """Return the values of a row by their claims, in the order in which every row claims them."""
-        given = self.read(row) if self.read else [getattr(row, self.name)]
-        return dict(sorted((self.key_of(text), text) for text in given if text is not None))
+        if self.read is None:
+            text = getattr(row, self.name)
+            return {} if text is None else {self.key_of(text): text}
+        texts = self.read(row)
+        return dict(sorted((self.key_of(text), text) for text in texts if text is not None)) if texts else {}
 
     def key_of(self, text: str) -> ClaimKey:
         """Return what the claim of a text is for."""

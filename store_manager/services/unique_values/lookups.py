@@ -68,7 +68,7 @@ def find_each[RowT: UniqueModel](resource: UniqueResource[RowT], wanted: list[li
     def find_first(keys: list[ClaimKey]) -> RowT | None:
         for key in keys:
             holder = holders.get(holder_ids[key]) if key in holder_ids else None
-            if holder is not None and key in resource.possible_claims_of(holder):
+            if holder is not None and resource.may_have_claim(holder, key):
                 return holder
         return None
 

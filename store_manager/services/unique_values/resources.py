@@ -175,8 +175,9 @@ class UniqueResource[RowT: UniqueModel](ABC):
             intent_rows.note_versions(self.event_kind, [(self.id_of(row), row.version)], others=former)
         afterwards = self.writes_on_end(changed) if changed.state == self.ended else ()
         listed = self.last_change_of(changed, details=self._compare(row, changed))
-        write = self.indexed.prepare_change(row, changed, partial(self.rows.change, row, values), afterwards=afterwards)
-        return change_plans.PreparedChange(change_plans.store(listed), listed, write)
+        write = partial(self.rows.change, row, values)
+        prepared = self.indexed.prepare_change(row, changed, write, afterwards=afterwards)
+        return change_plans.PreparedChange(change_plans.store(listed), listed, prepared.write, prepared.tidy_up)
 
     def last_change_of(self, row: RowT, *, details: str | None = None) -> Change:
         """Return what the list of changes has to say of the last change of a row."""
@@ -207,6 +208,15 @@ class UniqueResource[RowT: UniqueModel](ABC):
         """Return the claims that a row must have, and then those that it may have."""
         return self.claims_of(row) | self.typed_claims_of(row)
 
+    def may_have_claim(self, row: RowT, key: ClaimKey) -> bool:
+        """Tell whether a claim is among the `possible_claims_of` a row."""
+        for column in self.unique:
+            if column.kind == key.kind:
+                texts = column.texts_in(row)
+                if key in texts or (column.has_typed_claims and key.value in texts.values()):
+                    return True
+        return False
+
     def requested_by(self, _row: RowT, /) -> list[ClaimKey]:
         """Return what an unfinished change of a row is claiming (`several_claims`)."""
         return []
@@ -224,7 +234,7 @@ class UniqueResource[RowT: UniqueModel](ABC):
         """Tell whether a draft or an active row has a value, in its column or as its pending value."""
         if row.state not in (ResourceState.DRAFT, ResourceState.ACTIVE):
             return False
-        return key in self.possible_claims_of(row) or key == self.pending_claim_of(row)
+        return self.may_have_claim(row, key) or key == self.pending_claim_of(row)
 
     def wants(self, row: RowT, key: ClaimKey) -> bool:
         """Tell whether a row has a value, or wants it and may still get it."""

@@ -12,6 +12,7 @@ effect. A change of several unique values takes the steps of `several_claims` in
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import conditional
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.base import UniqueModel
+    from store_manager.models.claims import Claim
+    from store_manager.services.indexes.change_plans import PreparedChange
     from store_manager.services.unique_values.columns import ClaimKey
     from store_manager.services.unique_values.resources import UniqueResource
 
@@ -125,9 +128,29 @@ def end[RowT: UniqueModel](resource: UniqueResource[RowT], resource_id: UUID, ve
     for _ in conditional.attempts():
         row = lookups.get(resource, resource_id)
         check_version(row.version, version)
-        held = locks.find_held(resource, row, [*resource.possible_claims_of(row), resource.pending_claim_of(row)])
         resource.locate(row)
-        if resource.update(row, dict.fromkeys(resource.erased) | {"state": resource.ended}):
+        ending, held = _prepare_ending(resource, row)
+        if ending.make():
             locks.release_all(held)
             return
     raise Contended(f"Other requests keep changing this {resource.noun}; nothing was changed.")
+
+
+def prepare_end[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT) -> PreparedChange[bool]:
+    """Write what must come before the end of an active row. The prepared write also releases its claims."""
+    ending, held = _prepare_ending(resource, row)
+
+    def end_and_release() -> bool:
+        if is_ended := ending.write():
+            locks.release_all(held)
+        return is_ended
+
+    return replace(ending, write=end_and_release)
+
+
+def _prepare_ending[RowT: UniqueModel](
+    resource: UniqueResource[RowT], row: RowT
+) -> tuple[PreparedChange[bool], list[Claim]]:
+    """Return the change that ends a row, and the claims to release after it."""
+    held = locks.find_held(resource, row, [*resource.possible_claims_of(row), resource.pending_claim_of(row)])
+    return resource.prepare_update(row, dict.fromkeys(resource.erased) | {"state": resource.ended}), held

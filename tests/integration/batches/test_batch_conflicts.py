@@ -8,6 +8,7 @@ import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import RequestInvalid
 from store_manager.services.batches import history_lines, records, runs
 from store_manager.services.catalogue import products
@@ -76,7 +77,7 @@ def test_a_new_product_that_was_ordered_keeps_its_stock(settings, database):
 
 def test_a_new_product_is_not_left_on_sale_without_its_units_if_a_colleague_edits_it_during_the_undo(before):
     batch, mug = create(initial_quantity=5)
-    before(balances, "change_units", lambda: products.change(mug.product_id, {"name": "Cup"}, None))
+    before(stock_rows, "commit", lambda: products.change(mug.product_id, {"name": "Cup"}, None))
     assert (undo(batch), lookups.find(products.PRODUCTS, mug.product_id)) == (["changed"], None)
 
 

@@ -13,9 +13,10 @@ from store_manager.dao import commits
 from store_manager.dao import indexes as index_rows
 from store_manager.dao import low_stock as low_stock_rows
 from store_manager.dao import stocks as stock_rows
+from store_manager.dao import words as word_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.changes import PlannedChange
-from store_manager.services.batches import resources, runs, steps
+from store_manager.services.batches import resources, runs, steps, waves
 from store_manager.services.catalogue import products
 from store_manager.services.indexes import indexed_resources
 from store_manager.services.recovery import unlisted_changes
@@ -100,6 +101,80 @@ def test_the_second_line_of_a_product_is_refused(kind, name, state):
     product, number = shops.new_product(5, price=Decimal(3)), type(BOTH[name])
     batch = runs.run(kind, [{"sku": product.sku, name: number(7)}, {"product_id": product.product_id, name: number(8)}])
     assert (outcomes_of(batch), state_of(product)) == (["changed", "refused"], state)
+
+
+def deliver(some):
+    return send("adjustments", some, delta=4, reason="RECEIVED", unit_cost=Decimal(2))
+
+
+def undone(batch):
+    return [line.taken_back for line in runs.undo(batch.head.batch_id).lines]
+
+
+def test_a_delivery_keeps_a_sale_between_the_steps(api, some, before):
+    before(steps, "act_on_each", lambda: sell(api, some[0]))
+    assert outcomes_of(deliver(some)) == ["changed"] * 3
+    assert [changes_of(api, one) for one in some] == [{"quantity: 4 -> 8"}, {"quantity: 5 -> 9"}, {"quantity: 5 -> 9"}]
+    assert plans_of(some) == []
+
+
+def test_a_later_line_of_a_product_builds_on_the_earlier_one():
+    product = shops.new_product(0, cost=Decimal(1))
+    moves = [{"delta": 4, "reason": "RECEIVED", "unit_cost": Decimal(2)}, {"delta": -3, "reason": "DAMAGED"}]
+    batch = runs.run("adjustments", [{"sku": product.sku, **move} for move in moves])
+    assert [line.after["quantity"] for line in batch.lines] == [4, 1]
+    assert held(product.product_id) == (1, "2.00")
+    assert (undone(batch), state_of(product)[1], plans_of([product])) == (["changed"] * 2, 0, [])
+
+
+def test_an_undo_keeps_a_sale_and_a_count_between_the_steps(api, some, before):
+    batch = deliver(some)
+    before(steps, "act_on_each", lambda: (sell(api, some[0]), balances.count(some[1].product_id, 12, None)))
+    assert undone(batch) == ["changed", "refused", "changed"]
+    assert [state_of(one)[1] for one in some] == [4, 12, 5]
+    assert plans_of(some) == []
+
+
+def test_an_undo_sees_a_count_that_its_plain_read_has_missed(monkeypatch):
+    product = shops.new_product(5)
+    batch = deliver([product])
+    balances.count(product.product_id, 12, None)
+    list_movements = stock_rows.list_movements
+
+    def miss_the_newest(*stock, **where):
+        monkeypatch.setattr(stock_rows, "list_movements", list_movements)
+        return list_movements(*stock, **where)[1:]
+
+    monkeypatch.setattr(stock_rows, "list_movements", miss_the_newest)
+    assert (undone(batch), state_of(product)[1]) == (["refused"], 12)
+
+
+@pytest.mark.parametrize("kind", ["prices", "products"])
+def test_an_undo_keeps_a_price_that_was_set_before_or_between_the_steps(some, before, kind):
+    batch = send(kind, some, price=Decimal(7))
+    products.change(some[0].product_id, {"price": Decimal(1)}, None)
+    before(steps, "act_on_each", lambda: products.change(some[1].product_id, {"price": Decimal(2)}, None))
+    assert undone(batch) == ["refused", "refused", "changed"]
+    assert [state_of(one)[0] for one in some] == [1, 2, Decimal("29.99")]
+
+
+def test_the_undo_of_new_products_keeps_those_that_were_sold_or_changed_between_the_steps(api, before):
+    skus = [uuid4().hex for _ in range(3)]
+    batch = runs.run("products", [{"sku": sku, "name": "Tea", **BOTH} for sku in skus], currency="CAD")
+    sold, changed, unused = (products.get(line.product_id) for line in batch.lines)
+    before(steps, "act_on_each", lambda: (sell(api, sold), products.change(changed.product_id, {"name": "Rat"}, None)))
+    assert undone(batch) == ["refused", "refused", "changed"]
+    assert [balances.get(one.product_id).on_hand for one in (sold, changed, unused)] == [8, 9, 0]
+    rows = products.INDEXED.rows_of(unused, word_rows.TABLE)
+    assert index_rows.find_missing(rows) == rows
+
+
+def test_a_product_that_is_restored_before_the_end_of_an_undo_stays_listed(before):
+    batch = runs.run("products", [{"sku": uuid4().hex, "name": "Tea", **BOTH}], currency="CAD")
+    product_id = batch.lines[0].product_id
+    before(waves, "_finish", lambda: products.restore(product_id))
+    assert undone(batch) == ["changed"]
+    assert index_rows.find_missing(products.INDEXED.rows_of(products.get(product_id))) == []
 
 
 def test_a_count_has_the_cost_and_the_minimum_of_its_own_line():
