@@ -10,7 +10,7 @@ from store_manager.database import connections
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.money import decimal_places
 from store_manager.services.shop import regions
-from store_manager.services.system import upgrades
+from store_manager.services.system import sites, upgrades
 from store_manager.services.upkeep import currency_changes
 from store_manager.utils.progress import showing_task
 
@@ -28,6 +28,7 @@ def connected(settings: Settings) -> Iterator[None]:
         with showing_task("Connecting to the store"):
             database = stack.enter_context(closing(connections.connect(settings)))
             upgrades.require_servable()
+            sites.require_active(settings)
             database.prepare()
             currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))

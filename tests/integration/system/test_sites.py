@@ -99,7 +99,9 @@ def test_a_takeover_lets_the_standby_write_and_stops_a_server_that_was_left_runn
     assert [add_product(east, "C").status_code, add_product(west, "D").status_code] == [503, 201]
 
 
-@pytest.mark.parametrize("words", ["recover", "sample", "audit --repair", "audit --finish-upgrade"])
+@pytest.mark.parametrize(
+    "words", ["recover", "sample", "audit --repair", "audit --finish-upgrade", "import --undo --reference r"]
+)
 def test_a_command_of_the_standby_writes_nothing(at, words):
     sites.take_over(at("east"))
     refused = run(words, at("west"))
