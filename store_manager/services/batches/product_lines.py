@@ -7,7 +7,7 @@ from functools import partial
 from itertools import batched
 from typing import TYPE_CHECKING, Any
 
-from store_manager.errors import Conflict, StoreError, field_error
+from store_manager.errors import Conflict, SkuTaken, StoreError, field_error
 from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import changeable_columns
@@ -24,7 +24,7 @@ from store_manager.services.batches.resources import (
     has_values,
     send_prepared,
 )
-from store_manager.services.catalogue import ordered_products, products, rules
+from store_manager.services.catalogue import former_skus, ordered_products, products, rules
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.text.normalization import normalize_code
@@ -115,6 +115,7 @@ class ProductKind(ResourceKind[Product]):
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
         super().plan(lines)
+        _refuse_former_skus([line for line in lines if line.before is None])
         switching = [line for line in lines if line.problem is None and _switches_tracking(line)]
         _refuse(switching, ordered_products.find_tracking_errors(_list_new_tracking(switching)))
         product_stocks.plan_counts(lines)
@@ -264,6 +265,15 @@ def _list_stocks_to_undo(line: Line) -> list[Line]:
     if line.before is None:
         return [replace(line, location=one.location) for one in shop.current().all_locations]
     return [replace(line, location=location) for location in product_stocks.list_planned_locations(line)]
+
+
+def _refuse_former_skus(new_lines: list[Line]) -> None:
+    """Refuse the lines of an outdated file, which would create a product a second time and take over its labels."""
+    renamed = former_skus.find_each(line.given["sku"] for line in new_lines)
+    for line in new_lines:
+        if product := renamed.get(line.given["sku"]):
+            message = f"{product.name} had this SKU before {product.sku}. Use that, or create the product by hand."
+            line.note_error(SkuTaken(message, product_id=str(product.product_id)))
 
 
 def _switches_tracking(line: Line) -> bool:

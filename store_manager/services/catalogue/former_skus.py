@@ -16,7 +16,7 @@ from store_manager.models.claims import ResourceState
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from store_manager.dao.indexes import IndexRow
     from store_manager.models.products import Product
@@ -37,6 +37,14 @@ def find(sku: str) -> list[Product]:
     code = normalize_code(sku)
     product_ids = product_lookup_rows.find(product_lookup_rows.FORMER_SKU, [code]) if code else []
     return [product for product in product_rows.find_many(product_ids).values() if _still_scans(product, code)]
+
+
+def find_each(skus: Iterable[str]) -> dict[str, Product]:
+    """Return the product on sale for each of these SKUs that is a former one."""
+    codes = {sku: normalize_code(sku) for sku in skus}
+    product_ids = product_lookup_rows.find(product_lookup_rows.FORMER_SKU, set(filter(None, codes.values())))
+    found = product_rows.find_many(product_ids).values()
+    return {sku: product for product in found for sku, code in codes.items() if _still_scans(product, code)}
 
 
 def prepare(before: Product, after: Product, update: Callable[[Product, dict[str, Any]], bool]) -> dict[str, Any]:

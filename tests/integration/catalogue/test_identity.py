@@ -8,7 +8,7 @@ from store_manager import clocks
 from store_manager.dao import indexes as index_rows
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.errors import SkuTaken
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import former_skus, products
 from store_manager.services.unique_values import claims
 from tests.support.database.schemas import migrate
 from tests.support.shop import shops
@@ -60,7 +60,7 @@ def test_a_former_sku_scans_as_the_product_that_had_it_last(api):
     api.call("PATCH", url(skis), sku=code())
     assert [scanned(api, first)] == ids(skis)
 
-    batch(api, {"sku": second}, name="Skates")
+    create(api, sku=second)
     [imported] = found(api, f"sku={second}")
     assert scanned(api, second) == imported != sled["product_id"]
     api.request("DELETE", f"/products/{imported}")
@@ -69,7 +69,18 @@ def test_a_former_sku_scans_as_the_product_that_had_it_last(api):
     assert [one.get("former_skus") for one in changed if one["sku"] == third] == [None]
 
 
-def test_a_former_sku_scans_again_once_the_import_that_took_it_is_undone(api):
+def test_an_import_creates_no_second_product_under_a_former_sku(api):
+    sled, new_sku, other = create(api), code(), code()
+    api.call("PATCH", url(sled), sku=new_sku)
+    lines = [{"sku": sku, "name": "Sled", "price": 5} for sku in (sled["sku"].lower(), other)]
+    refused, created = api.call("POST", "/batches/products", 207, lines=lines)["lines"]
+    assert (refused["outcome"], refused["problem"]["code"], created["outcome"]) == ("refused", "SKU_TAKEN", "created")
+    assert new_sku in refused["problem"]["detail"]
+    assert scanned(api, sled["sku"]) == sled["product_id"]
+
+
+def test_a_former_sku_scans_again_once_the_import_that_took_it_is_undone(api, monkeypatch):
+    monkeypatch.setattr(former_skus, "find_each", lambda _: {})  # as version 1.5.0 imported
     sled = create(api)
     api.call("PATCH", url(sled), sku=code())
     imported = batch(api, sled, quantity=3)

@@ -39,6 +39,7 @@ const REFUSALS = {
   "CONFLICT purchases": "other_order",
   "CONFLICT arrivals": "not_ordered",
   "TOO_MANY_UNITS arrivals": "too_many_units",
+  "SKU_TAKEN products": "former_sku",
   VERSION_STALE: "changed_since",
 };
 
