@@ -114,6 +114,16 @@ def work_a_day(front, side, early):
     return code, early.card["code"]
 
 
+def refund_after_a_void(till):
+    """Refund two sales of a voided card, and spend from one of the new cards. Return the three codes."""
+    stolen = till.sell_card("50.00")
+    sales = [till.sell_units(units, {"gift_card": stolen["code"]}) for units in (1, 2)]
+    till.post(f"/gift-cards/{stolen['card_id']}/voids")
+    codes = [till.take_back(sale, units)["entries"][-1]["new_card_code"] for units, sale in enumerate(sales, 1)]
+    till.sell_units(1, {"gift_card": codes[1]})
+    return stolen["code"], *codes
+
+
 def use_points(till, user_id):
     """Earn points, spend them, and return the goods that had earned them."""
     earning = till.sell_units(2, user_id=user_id)
@@ -262,6 +272,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         patch.setattr(order_rows, "complete_sale", back_up_first)
         seen.half_done = side.post("/sales", half_done)
     seen.codes = work_a_day(front, side, early)
+    seen.voided = refund_after_a_void(front)
     seen.points = use_points(side, seen.regular)
     seen.statement = use_account(side)
     sell_after_a_delivery(side, seen.delivered)
@@ -377,6 +388,16 @@ def test_shifts_receipts_orders_stock_and_cards_are_as_before_the_loss(story):
     # The backup saw one sale half done. It keeps its number under another id.
     assert {one["number"] for one in sold.values()} == {one["number"] for one in orders_before.values()}
     assert story.half_done["order_id"] not in sold
+
+
+def test_a_refund_comes_back_onto_its_new_card_and_the_voided_code_stays_ended(story):
+    stolen, *new_codes = story.voided
+    story.front.post("/gift-cards/lookup", {"code": stolen}, status=404)
+    cards = [story.front.post("/gift-cards/lookup", {"code": code}) for code in new_codes]
+    assert [pick(card, "kind balance last4") for card in cards] == [
+        ["GIFT_CARD", "11.50", new_codes[0][-4:]],
+        ["GIFT_CARD", "11.50", new_codes[1][-4:]],
+    ]
 
 
 def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
