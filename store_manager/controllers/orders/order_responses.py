@@ -42,6 +42,7 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from decimal import Decimal
 
+    from store_manager.models.order_money import Flag
     from store_manager.models.orders import Order, OrderLine
     from store_manager.services.orders.shown_orders import ShownOrder
 
@@ -49,6 +50,11 @@ NUMBER = "1Y7T-TPYS"
 
 OPTIONAL: dict[str, Any] = {"required": True, "nullable": True}
 """A field that every response has, and that may be null."""
+
+
+def _show_actual(flag: Flag) -> str | None:
+    """Return the till's value of a flag, unless it names a person of the staff whom the caller may not see."""
+    return None if flag.kind == FlagKind.SELLER_REMOVED and not STAFF_IS_SHOWN.get() else flag.actual
 
 
 def _list_order_taxes(order: Order) -> list[tuple[str, Decimal, Decimal]]:
@@ -348,7 +354,7 @@ FLAG = Representation(
         "kind": TextField(description="What differs", required=True, limits={"enum": list(map(str, FlagKind))}),
         "line": WholeField(description="The line, if it is about one", example=0, **OPTIONAL),
         "expected": TextField(description="The store's value", example="12.00", **OPTIONAL),
-        "actual": TextField(description="The till's value", example="10.00", **OPTIONAL),
+        "actual": TextField(attribute=_show_actual, description="The till's value", example="10.00", **OPTIONAL),
     },
 )
 REVIEW = Representation(

@@ -88,6 +88,18 @@ def test_a_sale_of_a_removed_seller_or_a_revoked_device_is_flagged_whatever_its_
     assert (refused.status_code, refused.json["errors"][0]["param"]) == (400, "Till-Device")
 
 
+def test_a_flag_names_a_removed_seller_only_to_those_who_see_the_staff(team):
+    team.owner.delete(f"/staff/{team.add('Zoé')}")
+    user_id = team.owner.post("/users", json={"name": "Ada"}).json["user_id"]
+    sale = sale_of(team.product()) | offline() | {"sold_by": "Zoé", "user_id": user_id}
+    assert flags_of(team, sale) == [("SELLER_REMOVED", "Zoé")]
+
+    export = team.owner.get(f"/users/{user_id}/export").json
+
+    (flag,) = export["orders"][0]["flags"]
+    assert (flag["kind"], flag["actual"]) == ("SELLER_REMOVED", None)
+
+
 def test_a_revoked_key_flags_its_sales_unless_a_restore_has_revoked_it(team, request):
     request.addfinalizer(lambda: metadata_rows.record(restores.RESTORED, ""))
     sale = sale_of(team.product()) | offline()

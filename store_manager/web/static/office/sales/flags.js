@@ -29,7 +29,7 @@ export function explainFlag(order, { kind, line, expected, actual }) {
     return texts("waiting")(`flag_${kind}${kind === "LOCKED" && other ? "_sent_by" : ""}`, { name: other });
   }
   if (kind === "SELLER_REMOVED" || kind === "DEVICE_REVOKED") {
-    return texts("waiting")(`flag_${kind}`, { name: actual, time: dateTime(expected ?? "") });
+    return texts("waiting")(`flag_${kind}`, { name: actual ?? "—", time: dateTime(expected ?? "") });
   }
   const name = order.lines.find((one) => one.line === line)?.name;
   /** @param {string | null} value */
