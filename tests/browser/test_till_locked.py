@@ -298,3 +298,28 @@ def test_a_revoked_device_sells_no_more_and_its_waiting_sales_arrive_flagged(pag
     page.open(f"/office#/sales/{sale['order_id']}")
     page.see("The device Till made this sale, and was revoked on")
     page.screenshot("revoked-flag")
+
+
+@pytest.mark.usefixtures("service_worker")
+def test_a_session_that_runs_out_offline_lets_the_till_sell_locked_beside_another_tab(page, site, team):
+    team.product()
+    open_installed(page)
+    till_tab = page.driver.current_window_handle
+    page.driver.switch_to.new_window("tab")
+    other_tab = page.driver.current_window_handle
+    try:
+        open_counter(page)
+        page.driver.switch_to.window(till_tab)
+        site.line.is_cut = True
+        page.driver.execute_script("const now = Date.now; Date.now = () => now() + 12 * 3600 * 1000")
+        page.see("Nobody is signed in here")
+        page.driver.switch_to.window(other_tab)
+        page.see("Nobody is signed in here")
+    finally:
+        page.driver.switch_to.window(other_tab)
+        page.driver.close()
+        page.driver.switch_to.window(till_tab)
+
+    page.reload()
+    page.click(SELL)
+    page.see("Locked")

@@ -34,7 +34,7 @@ addEventListener("storage", ({ key, newValue }) => {
   const hasEnded = hasEndedInBrowser();
   const isRenewed = own && !hasEnded && hasEndedHere();
   if (own && hasEnded && !hasEndedHere()) {
-    hooks.signedOut(); // the server may be out of reach by now
+    hooks.signedOut({ isRefusal: false }); // the server may be out of reach by now
   }
   if (isRenewed || JSON.parse(newValue ?? "{}").session?.name !== own?.name) {
     noteSessionChange();

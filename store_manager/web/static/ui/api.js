@@ -44,7 +44,10 @@ export class Refused extends Error {
 }
 
 export const hooks = {
-  /** Told of every call that needs a sign-in, also a quiet one. @type {() => void} */
+  /**
+   * Told of every call that needs a sign-in, also a quiet one, and of a session that another tab has ended.
+   * @type {(cause: { isRefusal: boolean }) => void}
+   */
   signedOut: () => {},
   /** Asked on 401. True repeats the call. @type {(refused: Refused) => Promise<boolean>} */
   signIn: async () => false,
@@ -332,7 +335,7 @@ async function sendAllowed(method, path, address, options) {
       throw refused;
     }
     if (refused.code === "ACCESS_KEY_NEEDED") {
-      hooks.signedOut();
+      hooks.signedOut({ isRefusal: true });
     }
     const request = { method, path, address, body: options.body, key: options.key, summary: options.summary };
     const added = options.quiet || attempt === MAX_APPROVALS ? null : await remedy(refused, request);

@@ -16,8 +16,8 @@ let state = { ...recall(), mustSignIn: false, isLocked: false };
 /** @type {Set<(state: State) => void>} */
 const listeners = new Set();
 
-hooks.signedOut = () => {
-  if (state.session && !state.isLocked && !state.mustSignIn) {
+hooks.signedOut = ({ isRefusal }) => {
+  if (isRefusal && state.session && !state.isLocked && !state.mustSignIn) {
     noteDeviceDoubt(true);
   }
   update({ mustSignIn: true });

@@ -76,12 +76,14 @@ export class Lock {
       forgetSession();
     }
     const { signedOut } = hooks;
-    hooks.signedOut = () => {
+    hooks.signedOut = (cause) => {
       const isFirst = session() && !isLocked() && !mustSignIn();
       this.#lastBasket = isFirst ? this.#describeBasket() : this.#lastBasket;
-      signedOut();
+      signedOut(cause);
       if (isFirst) {
-        this.#till.connection.noteReturn();
+        if (cause.isRefusal) {
+          this.#till.connection.noteReturn();
+        }
         this.closeIfEnded();
       }
     };
