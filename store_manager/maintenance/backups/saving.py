@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -330,19 +331,23 @@ def _require_own(storage: storages.Storage, existing: list[str]) -> None:
 @contextmanager
 def writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[files.Writer]:
     """Write a backup to its storage. If it is to be encrypted, no unencrypted byte gets there."""
-    if not target.recipients:
+    if not target.recipients and isinstance(target.storage, storages.Folder):
         path = Path(target.storage.address_of(name))
         with files.writing(path, manifest) as writer:
             yield writer
         writer.size_bytes, writer.file_end = path.stat().st_size, target.storage.read_end(name)
         return
     with files.open_scratch() as plain, files.open_scratch() as encrypted:
-        with files.packing(plain, manifest, target.shop) as writer:
+        with files.packing(plain, manifest, target.shop if target.recipients else None) as writer:
             yield writer
         files.verify(files.OpenBackup(name, plain))
-        encryption.encrypt(plain, encrypted, target.recipients)
-        writer.size_bytes, writer.file_end = encrypted.tell(), files.read_end(encrypted)
-        target.storage.put(name, encrypted)
+        stored = plain
+        if target.recipients:
+            encryption.encrypt(plain, encrypted, target.recipients)
+            stored = encrypted
+        writer.size_bytes = stored.seek(0, os.SEEK_END)
+        writer.file_end = files.read_end(stored)
+        target.storage.put(name, stored)
 
 
 def _delete_old(target: Target, generation: Generation, newest: str, existing: list[str]) -> None:

@@ -23,6 +23,7 @@ from store_manager.services.system import alarms, backup_keys, backup_records
 from store_manager.settings import Settings
 from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.plugins.skips import needs_linux
+from tests.support.servers import s3_mock
 from tests.support.shop import shops
 
 pytestmark = needs_linux
@@ -75,6 +76,17 @@ def test_a_confirmed_key_ends_the_alarm_and_the_unencrypted_chain(app, database,
     assert all((disk / name).exists() for name in chain.names)
     with chain.fetch() as merged:
         assert files.verify(merged).rows > 0
+
+
+def test_a_bucket_gets_backups_before_a_key_is_confirmed_but_not_the_key_of_the_shop_s_root(app, database, settings):
+    with s3_mock.storage() as server:
+        remote = replace(settings, **server.login)
+        target = replace(Target.at(s3_mock.ADDRESS, remote), shop={"root.key": "secret"})
+        saved = saving.save(database, target, on_progress=lambda *_: None)
+        with fetching.fetch(s3_mock.ADDRESS, remote, bytes) as backup:
+            assert (files.verify(backup).rows, files.read_shop(backup) or None) == (saved.manifest.rows, None)
+        assert target.storage.read_digest(Path(saved.address).name).startswith(f"{saved.size_bytes} ")
+    assert list_alarms(app) == [("BACKUP_KEY_UNCONFIRMED", "The backups are not encrypted.")]
 
 
 def test_a_backup_that_stays_on_the_machine_begins_no_alarm(app, database, settings, tmp_path):
