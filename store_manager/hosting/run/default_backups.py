@@ -39,6 +39,11 @@ def with_default(settings: Settings, nodes: int) -> Settings:
     return replace(settings, backup_to=str(find_folder(settings, nodes)))
 
 
+def with_default_if_present(settings: Settings, nodes: int) -> Settings:
+    """Do the same for a restore, which applies the list of erased customers that a former store has left there."""
+    return with_default(settings, nodes) if find_folder(settings, nodes).is_dir() else settings
+
+
 def with_default_of_only_shop(settings: Settings) -> Settings:
     """Do the same for a command beside `run`. With several shops here, it can't know which one runs."""
     shops = local_nodes.list_shops() if local_nodes.are_used() else []

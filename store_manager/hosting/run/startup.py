@@ -98,7 +98,8 @@ def run(
             log_outages.forget()
             with early_worker.started(settings) as worker, deployment.running_nodes(settings) as connected:
                 if backup:
-                    restore_shop(deployment, connected, backup, confirm, skip, keep_keys=keep_keys)
+                    with_lists = default_backups.with_default_if_present(connected, nodes)
+                    restore_shop(deployment, with_lists, backup, confirm, skip, keep_keys=keep_keys)
                     fetched.close()
                     version_switch.restart_variables[IS_RESTORED] = "1"
                     backup, upgrade_backup = None, False

@@ -8,6 +8,7 @@ from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import TYPE_CHECKING
 from unittest.mock import MagicMock, Mock
+from uuid import uuid4
 
 import pytest
 from click.testing import CliRunner
@@ -19,8 +20,9 @@ from store_manager.hosting.node import clusters, downloads, parent_watch
 from store_manager.hosting.run import clock_guard, scheduled_backups, startup
 from store_manager.hosting.server import main as server
 from store_manager.hosting.system import version_switch
-from store_manager.maintenance.backups import fetching, files, restoring
+from store_manager.maintenance.backups import ending_lists, fetching, files, restoring, storages
 from store_manager.maintenance.cluster import replication
+from store_manager.services.privacy.endings import ErasedCustomer
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -163,6 +165,24 @@ def test_a_restore_gets_the_backup_its_key_and_the_operator_s_choices(home, monk
     assert restore.call_args.args[2:] == (("monday.backup", b"secret"), skipped)
     assert restore.call_args.kwargs["confirmed"] == confirmed
     assert restore.return_value.run.call_args.kwargs == {"keep_keys": keep_keys, "confirmed": confirmed}
+
+
+@pytest.mark.parametrize("has_backups", [False, True])
+@pytest.mark.usefixtures("steps")
+def test_the_restore_of_a_file_finds_the_erasures_beside_the_default_backups(home, monkeypatch, has_backups):
+    monkeypatch.setattr(startup, "restore_shop", restore_shop := Mock())
+    monkeypatch.setattr(fetching, "fetch", lambda address, *_: nullcontext(address))
+    monkeypatch.setattr(files, "verify", Mock())
+    monkeypatch.setattr(version_switch, "restart_variables", {})
+    erased = {ErasedCustomer(uuid4())} if has_backups else set()
+    if has_backups:
+        (home / "backups/store-1").mkdir(parents=True)
+        ending_lists.write(storages.Folder(home / "backups/store-1"), erased)
+
+    assert CliRunner().invoke(main, "run --restore monday.backup", catch_exceptions=False).exit_code == 0
+
+    found = ending_lists.read(restore_shop.call_args.args[1])
+    assert (found.endings, found.problems) == (erased, [])
 
 
 def test_a_proxy_is_not_asked_about_this_machine(monkeypatch: pytest.MonkeyPatch) -> None:
