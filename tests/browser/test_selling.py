@@ -61,6 +61,9 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     site.post(f"/orders/{paid['order_id']}/fulfilment", {})
     page.click("Erase")
     page.see(f"The unpaid order {unpaid['number']} will be cancelled.", "Issued invoices are tax records")
+    late = site.post("/orders", {"items": items, "user_id": user["user_id"]})
+    page.click("Erase for good")
+    page.see(f"These unpaid orders will be cancelled: {unpaid['number']}, {late['number']}.")
     page.click("Erase for good")
     page.see("The customer is erased.")
     assert site.get(f"/users?search={word}")["users"] == []

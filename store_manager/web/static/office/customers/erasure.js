@@ -30,12 +30,21 @@ function listObstacles(preview) {
   ];
 }
 
-/** Ask whether to erase a customer, or say why that is not possible yet. @param {User} user */
-export async function confirmErasure({ user_id, name }) {
-  const path = { user_id };
+/** @param {string} user_id */
+const readPreview = (user_id) =>
+  may("preview_erasure") ? call("GET", "/users/{user_id}/erasure", { path: { user_id } }) : null;
+
+/**
+ * Ask whether to erase a customer, or say why that is not possible yet. If the customer has placed an order while the
+ * question was open, ask again, because the erasure would cancel it.
+ * @param {User} user
+ * @returns {Promise<boolean>}
+ */
+export async function confirmErasure(user) {
+  const { user_id, name } = user;
   const [preview, balance] = await Promise.all([
-    may("preview_erasure") ? call("GET", "/users/{user_id}/erasure", { path }) : null,
-    may("get_points") ? call("GET", "/users/{user_id}/points", { path }) : null,
+    readPreview(user_id),
+    may("get_points") ? call("GET", "/users/{user_id}/points", { path: { user_id } }) : null,
   ]);
   if (preview && !preview.is_possible) {
     const content = paragraphs(listObstacles(preview));
@@ -48,5 +57,10 @@ export async function confirmErasure({ user_id, name }) {
     balance?.points && texts("points")("erase"),
     t("erase_kept"),
   ]);
-  return confirm({ title: t("erase_title", { name }), content, action: t("erase_now"), isDanger: true });
+  if (!(await confirm({ title: t("erase_title", { name }), content, action: t("erase_now"), isDanger: true }))) {
+    return false;
+  }
+  const named = new Set(preview?.unpaid_orders.map((order) => order.order_id));
+  const unpaid = (await readPreview(user_id))?.unpaid_orders ?? [];
+  return unpaid.every((order) => named.has(order.order_id)) || confirmErasure(user);
 }
