@@ -230,7 +230,7 @@ def compare_with_backups(
             "there, so restore it only if that restore was a mistake.",
             restores_file=False,
         )
-    if not (names := dated_backups.select(present, settings.cassandra_keyspace)):
+    if not (names := dated_backups.select_all(present, settings.cassandra_keyspace)):
         return Advice(f"{storage} has no backup here. Its disk may be at another machine.\n{known}")
     began_at, last = dated_backups.time_of(names[0]), storage.address_of(names[0])
     lack = f"{last} lacks everything after {began_at:{_TIME}}."

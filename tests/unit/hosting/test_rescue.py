@@ -143,6 +143,12 @@ def test_the_owner_learns_which_is_newer(place, hours, said):
     assert (said in advice.text, advice.restores_file) == (True, hours > 0)
 
 
+def test_an_interim_increment_counts_as_the_last_backup():
+    Path("backups/store_manager-2026-05-04T110000Z.backup.age").touch()
+    Path("backups/store_manager-2026-05-04T123000Z.increment-0000.0001-of-2026-05-04T110000Z.age").touch()
+    assert not rescue.compare_with_backups(Settings(backup_to="backups"), NOON, None, Generation()).restores_file
+
+
 def test_the_owner_learns_of_a_restore_that_this_machine_has_missed():
     restored, settings = Generation("20260503T120000.000000"), Settings(backup_to="backups")
     Path("backups", restored.name_mark("store_manager")).touch()
