@@ -12,6 +12,7 @@ from click.testing import CliRunner
 from store_manager import clocks, log_outages, logs, machine_files, readiness
 from store_manager.cli import backups as backup_command
 from store_manager.cli import main
+from store_manager.cli import restore as restore_command
 from store_manager.cli import schema as schema_command
 from store_manager.database import connections
 from store_manager.hosting.care import phases, removal
@@ -52,7 +53,16 @@ from store_manager.hosting.setup import (
     wizard,
 )
 from store_manager.hosting.system import background_tasks, backup_identity, clock_monitor, systemd, version_switch
-from store_manager.maintenance.backups import disk_marker, generations, last_replica, saving, storages
+from store_manager.hosting.upgrade import self_rollback
+from store_manager.maintenance.backups import (
+    disk_marker,
+    ending_lists,
+    generations,
+    last_replica,
+    saving,
+    snapshots,
+    storages,
+)
 from store_manager.maintenance.node_files import commit_logs
 from store_manager.schema import comparisons, own_tables, replications, table_options, unlisted_models, user_types
 from store_manager.services.system import backup_keys, backup_records
@@ -459,3 +469,32 @@ def a_rescue_while_a_partner_responds(monkeypatch):
     stub(monkeypatch, Status, parse=Mock(roster=roster, can_sell=False))
     stub(monkeypatch, rescue, asdict={}, replace=Mock(retirement=None))
     rescue._require_lost_partners(Mock(roster=roster, addresses={"id2": "192.0.2.22"}))
+
+
+# The lists of erasures
+
+
+@produces("Warning: Planted", relayed_by=ending_lists.describe)
+def a_list_that_a_restore_can_t_read():
+    found = ending_lists.Found(places=["DIR"], problems=["Planted"])
+    return ending_lists.describe(found, ending_lists.Applied(0, 0, []))
+
+
+@produces("Warning: Planted", relayed_by=restore_command.begin.callback)
+def a_list_that_is_not_written_before_a_snapshot(monkeypatch):
+    stub(monkeypatch, logs, configure=None)
+    stub(monkeypatch, connections, connect=MagicMock())
+    stub(monkeypatch, snapshots, begin_restore=["Planted"])
+    restore_command.begin.callback()
+
+
+@produces(
+    "Warning: Unreadable list",
+    "Warning: the present data can't be read, so only the lists of erasures count: Planted",
+    relayed_by=self_rollback._gather_endings,
+)
+def a_rollback_of_data_that_can_t_be_read(monkeypatch):
+    stub(monkeypatch, default_backups, with_default=MANAGED)
+    stub(monkeypatch, ending_lists, read=ending_lists.Found(problems=["Unreadable list"]))
+    monkeypatch.setattr(self_rollback, "_reading", refuse)
+    self_rollback._gather_endings(MANAGED, 1)
