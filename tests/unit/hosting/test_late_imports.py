@@ -51,9 +51,9 @@ from store_manager.settings import load
 
 shop_certificates.provide_root(load())
 steps.data_copies.make_dated = Mock()
-for name in ("_require_shop_in_checkout", "_fetch", "_download", "_await_pause", "_require_no_changes"):
+for name in ("require_shop_in_checkout", "_fetch", "_download", "await_pause", "_require_no_changes"):
     setattr(steps, name, Mock())
-steps._require_room, steps._check, steps.launcher.RESTART_TIMEOUT_S = Mock(return_value=0), Mock(return_value=None), 0
+steps.require_room, steps._check, steps.launcher.RESTART_TIMEOUT_S = Mock(return_value=0), Mock(return_value=None), 0
 steps.readiness, version_switch.is_store_running = Mock(), Mock(side_effect=[True, *100 * [False]])
 at_switch = []
 version_switch.switch = version_switch.switch_back = lambda: at_switch.append(set(sys.modules))
