@@ -21,6 +21,21 @@ import("/static/ui/session.js").then(({ loadSession }) => {
   window.fetch = send;
 });
 """
+ANSWER_SALES_IN_TURN = """
+const refuse = (status, code) => Promise.resolve(Response.json({ code, detail: "Not here" }, { status }));
+const answers = [
+  () => Promise.reject(new TypeError("cut")),
+  () => refuse(403, "PLANTED"),
+  () => refuse(422, "IDEMPOTENCY_KEY_REUSED"),
+];
+const send = fetch;
+window.keys = [];
+window.fetch = (url, options) => {
+  if (url !== "/sales") return send(url, options);
+  window.keys.push(options.headers["Idempotency-Key"]);
+  return answers.shift()();
+};
+"""
 
 
 @pytest.fixture
@@ -314,6 +329,23 @@ def test_no_cut_of_the_network_skips_an_approval_or_loses_what_was_approved(page
     lose_next_write(page, "/orders")
     type_pin(page, "Marie")
     page.wait(lambda: team.owner.get(f"/stocks/{product_id}").json["reserved"] == 1, "the approved order")
+
+
+def test_an_unanswered_sale_keeps_its_key_until_the_store_has_told_its_outcome(page, team):
+    become(page, team.till_of(team.add("Ada")))
+    fill_basket(page, team)
+    take_off_a_tenth(page)
+    press(page, "pay")
+    page.driver.execute_script(ANSWER_SALES_IN_TURN)
+    press(page, "pay-card")
+    page.see("that needs the connection.")
+    page.see("Online")
+    press(page, "pay-finish")
+    page.see("Not here")
+    press(page, "pay-finish")
+    page.see("may have booked this basket before you changed it")
+    keys = page.driver.execute_script("return window.keys")
+    assert keys == [keys[0]] * 3
 
 
 @pytest.mark.usefixtures("chain")

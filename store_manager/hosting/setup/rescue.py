@@ -217,7 +217,7 @@ def compare_with_backups(
     if recorded_at:
         known = f"This file is newer than the last backup that this machine knows of, from {recorded_at:{_TIME}}."
     if not settings.backup_to:
-        return Advice(f"The shop has no scheduled backups. {known}")
+        return Advice(f"Without BACKUP_TO, the backups are in .lab/backups on each of the machines. {known}")
     known += " Another machine may have made a later one.\nIf the backups are lost, restore with --backup-to PLACE."
     try:
         storage = storages.open_storage(settings.backup_to, settings)

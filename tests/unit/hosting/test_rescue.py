@@ -133,7 +133,7 @@ def test_two_rescues_do_not_run_at_once():
         ("backups", -1, "The last backup is newer than this file"),
         ("unmounted", 1, "may have made a later one"),
         (".lab", 1, "disk may be at another machine"),
-        ("", 1, "no scheduled backups"),
+        ("", 1, "in .lab/backups on each of the machines"),
     ],
 )
 def test_the_owner_learns_which_is_newer(place, hours, said):

@@ -259,7 +259,14 @@ async function submit(till, content, body) {
     serveCustomer(till, sale);
     return sale.id;
   }
-  till.cart.set({ ...till.cart.basket, unansweredKey: undefined });
+  // A refused caller learns nothing about the earlier attempt, which may have been booked.
+  till.cart.set({
+    ...till.cart.basket,
+    unansweredKey: [401, 403].includes(refusal.status) ? unansweredKey : undefined,
+  });
+  if (refusal.code === "IDEMPOTENCY_KEY_REUSED") {
+    throw new Mistake(own("booked_before_change", { number: sale.number }));
+  }
   const location = sale.slip.pickupLocation ?? till.location;
   if (refusal.code === "STOCK_SHORT" && location !== till.location) {
     throw new Mistake(t("short_elsewhere", { location: locationName(location) }));
