@@ -101,7 +101,7 @@ def format_files(collection: Json) -> dict[Path, str]:
 
 def _format_json(value: Any, level: int = 0) -> str:
     if level == UNFOLDED_LEVELS or not value or not isinstance(value, dict | list):
-        return json.dumps(value, ensure_ascii=False)
+        return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
     if isinstance(value, dict):
         brackets = "{}"
         entries = [f"{json.dumps(key)}: {_format_json(inner, level + 1)}" for key, inner in value.items()]

@@ -343,7 +343,7 @@ def test_an_unanswered_sale_keeps_its_key_until_the_store_has_told_its_outcome(p
     press(page, "pay-finish")
     page.see("Not here")
     press(page, "pay-finish")
-    page.see("may have booked this basket before you changed it")
+    page.see("may have been saved before you changed it")
     keys = page.driver.execute_script("return window.keys")
     assert keys == [keys[0]] * 3
 

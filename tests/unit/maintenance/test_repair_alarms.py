@@ -111,7 +111,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     connector = SimpleNamespace(require=lambda: database)
     monkeypatch.setitem(store_app.extensions, EXTENSION, replace(store_app.extensions[EXTENSION], connector=connector))
     monkeypatch.setattr(repair_rows, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
-    monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
+    monkeypatch.setattr(backup_records, "find_age_s", lambda: 60.0)
     monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, None))
     monkeypatch.setattr(backup_records, "find_download_time", lambda: None)
     monkeypatch.setattr(watermark, "find_lag_s", lambda: None)

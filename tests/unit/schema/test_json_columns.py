@@ -59,7 +59,7 @@ PACKED_DUMPS = "sold_lines packing"
 """Sums that a report reads by the thousand (ADR 050): sold lines in `tally`, and the books of stocks."""
 OTHER_DUMPS = (
     "table_copies table_copies table_copies runs http_sender promotions backup_downloads "
-    "sales_folders sales_folders sheets sheets stored stored writing writing"
+    "sales_folders sales_folders sheets sheets stored stored writing"
 )
 """The module of each call of `dumps` below the controllers. The other calls make digests, sizes, messages and files."""
 
