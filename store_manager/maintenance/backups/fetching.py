@@ -49,14 +49,16 @@ def fetch(
             raise BackupInvalid(
                 f"{error.message}. {merging.describe_last_state(storage, name, open_backup)}"
             ) from error
-        yield replace(backup, later_increment=_find_later_increment(storage, name))
+        yield replace(backup, later_backup=_find_later_backup(storage, name))
 
 
-def _find_later_increment(storage: storages.Storage, name: str) -> str:
+def _find_later_backup(storage: storages.Storage, name: str) -> str:
     with suppress(StorageFailed):  # a key may read a file, and not list its folder
         if keyspace := dated_backups.keyspace_of(name):
-            chain = dated_backups.list_chain(name, dated_backups.select_all(storage.list_names(), keyspace))
-            return storage.address_of(chain[-1]) if chain and chain[-1] > name else ""
+            generation = dated_backups.generation_of(name)
+            backups = dated_backups.select_all([name, *storage.list_names()], keyspace)
+            newest = next(one for one in backups if dated_backups.generation_of(one) == generation)
+            return storage.address_of(newest) if newest != name else ""
     return ""
 
 
@@ -70,12 +72,22 @@ def _open(storage: storages.Storage, read_keys: Callable[[], list[Identity]], na
         yield files.OpenBackup(storage.address_of(name), file)
 
 
+def _list_subfolders_with_backups(storage: storages.Storage) -> list[str]:
+    """Return the folders directly inside this one that have backups. By default, `run` makes one for each store."""
+    if not isinstance(storage, storages.Folder):
+        return []
+    folders = {file.parent for file in storage.path.glob("*/*") if dated_backups.keyspace_of(file.name)}
+    return sorted(map(str, folders))
+
+
 def _find_newest(storage: storages.Storage, keyspace: str, choose: Chooser | None) -> str:
     """Return the newest backup of this keyspace or, for a restore under a new name, of the only one in the storage."""
     names = storage.list_names()
     keyspaces = dated_backups.list_keyspaces(names)
     if not keyspaces:
-        raise BackupInvalid(f"{storage} has no dated backup. Check the address, or name a file")
+        below = ", ".join(_list_subfolders_with_backups(storage))
+        advice = f"Name a folder that has some: {below}" if below else "Check the address, or name a file"
+        raise BackupInvalid(f"{storage} has no dated backup. {advice}")
     if keyspace not in keyspaces and len(keyspaces) > 1:
         newest = (storage.address_of(dated_backups.select_all(names, one)[0]) for one in keyspaces)
         raise BackupInvalid(f"{storage} has backups of several keyspaces. Name one: {', '.join(newest)}")

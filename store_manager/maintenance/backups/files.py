@@ -80,8 +80,8 @@ class OpenBackup:
 
     address: str
     file: IO[bytes]
-    later_increment: str = ""
-    """The address of the newest increment that follows this backup, if any."""
+    later_backup: str = ""
+    """The address of the newest backup of the same generation beside it, unless that is this one."""
 
     def __str__(self) -> str:
         return self.address

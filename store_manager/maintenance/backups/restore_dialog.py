@@ -84,7 +84,7 @@ def describe_backup(planned: restoring.Restore) -> None:
     """Print which backup is about to be restored."""
     content = f"{planned.manifest.rows:,} rows of keyspace {planned.manifest.keyspace}"
     click.echo(f"{planned.backup}: {content} from {_began(planned)}, verified")
-    if isinstance(planned.backup, OpenBackup) and (later := planned.backup.later_increment):
+    if isinstance(planned.backup, OpenBackup) and (later := planned.backup.later_backup):
         click.echo(f"This is not the latest state. To get the later sales too, restore {later}")
 
 

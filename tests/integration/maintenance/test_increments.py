@@ -170,7 +170,7 @@ def test_a_missing_or_damaged_increment_is_named_with_the_last_state(chain):
         chain.save()
     full, good, bad, last = chain.names
     with fetching.fetch(str(chain.folder / full), chain.settings, SECRET.encode) as named, chain.fetch() as newest:
-        assert (named.later_increment, newest.later_increment) == (str(chain.folder / last), "")
+        assert (named.later_backup, newest.later_backup) == (str(chain.folder / last), "")
     for spoil, fault in (
         (lambda path: path.write_bytes(path.read_bytes()[:-9]), "truncated"),
         (lambda path: path.unlink(), "missing"),

@@ -83,6 +83,24 @@ def test_a_file_with_any_other_name_is_not_ours(text):
     assert dated_backups.select(names, "store") == [named(1) + ".age"]
 
 
+def test_a_restore_from_the_folder_above_the_backups_names_their_folders(tmp_path):
+    present, former, photos = (tmp_path / name for name in ("store-1", "store-1.until-2026", "photos"))
+    for folder, name in ((present, named(1)), (former, named(0)), (photos, "lamp.png")):
+        folder.mkdir()
+        (folder / name).touch()
+    with pytest.raises(BackupInvalid) as refusal:
+        read(tmp_path)
+    assert refusal.value.message.endswith(f"Name a folder that has some: {present}, {former}")
+
+
+def test_a_restore_of_an_older_backup_names_the_newest_one_and_not_the_end_of_its_own_chain(tmp_path):
+    older, newest = write(tmp_path, named(0), "older"), write(tmp_path, named(2), "newest")
+    (tmp_path / dated_backups.name_after(named(0), NEW_YEAR + timedelta(hours=1))).touch()
+    for backup, later in ((older, str(newest)), (newest, "")):
+        with fetching.fetch(str(backup), Settings(), SECRET.encode) as opened:
+            assert opened.later_backup == later
+
+
 def test_a_restore_takes_the_newest_backup_and_never_an_older_one_unasked(tmp_path):
     with pytest.raises(BackupInvalid, match="has no dated backup"):
         read(tmp_path)
