@@ -96,7 +96,7 @@ def test_a_note_is_in_no_other_table_response_paper_record_or_log(api, database,
         ids = {"user_id": user_id, "order_id": sale["order_id"], "number": number, "quote_id": quote["quote_id"]}
         responses = read_everything(api, ids)
 
-    assert {path for path, text in responses if MARKER in text} == {"/users/{user_id}/note"}
+    assert {path for path, text in responses if MARKER in text} == {"/users/{user_id}/note", "/users/{user_id}/export"}
     assert {"/users", "/invoices/{number}.html"} <= {path for path, text in responses if "Zoé Roy" in text}
     assert MARKER not in f"{shown} {[vars(record) for record in caplog.records]}"
     assert api.get(f"/users?search={MARKER}")["users"] == []

@@ -51,6 +51,7 @@ def test_a_stock_value_that_runs_out_of_time_says_so_and_links_to_the_rest(shop,
     seconds_left = chain([10], repeat(0))
     with monkeypatch.context() as hurried:
         hurried.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
+        hurried.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 0)
         hurried.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds_left)))
         first = shop.client.get("/stocks/reports/value")
     assert (first.json["complete"], len(first.json["categories"]) <= 1) == (False, True)
