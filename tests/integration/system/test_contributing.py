@@ -81,7 +81,7 @@ def database(settings):
 '''
 REGISTERED = (
     ("models/__init__.py", "    User,\n", "    Aisle,\n", "from store_manager.models.aisles import Aisle"),
-    ("app.py", "    users.ns,\n", "    aisles.ns,\n", "from store_manager.controllers import aisles"),
+    ("app.py", "    health.ns,\n", "    aisles.ns,\n", "from store_manager.controllers import aisles"),
     (
         "services/upkeep/indexed.py",
         "    users.INDEXED,\n",
