@@ -16,8 +16,7 @@ from rich.table import Table
 
 from store_manager import logs
 from store_manager.cli import checking
-from store_manager.database import connections
-from store_manager.database.patience import Patience
+from store_manager.database import connections, patience
 from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod, Severity
 from store_manager.maintenance.audit.verdicts import Verdict
@@ -111,8 +110,11 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
     Exit status 3 means that it could not be checked, for example because the database does not respond.
     """
     logs.configure("WARNING", "console")
-    with checking(), closing(connections.connect(settings := with_long_timeouts(load()))) as database:
-        database.session.patience = Patience(err.print)
+    with (
+        checking(),
+        closing(connections.connect(settings := with_long_timeouts(load()))) as database,
+        patience.waiting(database.session, err.print),
+    ):
         summary = _AuditSummary()
         if accept and not settings.store_address:
             raise click.UsageError("--accept ends an alarm, and only a shop of `setup` has alarms.")

@@ -11,8 +11,7 @@ from pathlib import Path
 import click
 
 from store_manager import logs
-from store_manager.database import connections
-from store_manager.database.patience import Patience
+from store_manager.database import connections, patience
 from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.run import default_backups
 from store_manager.hosting.system import backup_identity, key_handover, node_management, restore_sheet
@@ -78,8 +77,11 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, ne
 
 def _save(settings: Settings, target: Target) -> saving.Saved:
     try:
-        with closing(connections.connect(settings)) as database, showing_rows() as report:
-            database.session.patience = Patience(partial(click.echo, err=True))
+        with (
+            closing(connections.connect(settings)) as database,
+            showing_rows() as report,
+            patience.waiting(database.session, partial(click.echo, err=True)),
+        ):
             return saving.save(database, target, on_progress=report)
     except DatabaseUnavailable as error:
         if not node_management.is_one_of_three():

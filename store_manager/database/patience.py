@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import threading
 import time
-from typing import TYPE_CHECKING
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Protocol
 
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
 MAX_WAIT_S = 300
 PAUSE_S = 1.0
@@ -51,3 +52,17 @@ class Patience:
                 gives_up_s = self._gives_up_s = time.monotonic() + MAX_WAIT_S
                 self._say(f"The database is busy, or does not respond. Waiting for up to {MAX_WAIT_S} s.")
         return time.monotonic() < gives_up_s
+
+
+class _Session(Protocol):
+    patience: Patience | None
+
+
+@contextmanager
+def waiting(session: _Session, say: Callable[[str], object]) -> Iterator[None]:
+    """Let a session wait for busy nodes until the block ends."""
+    session.patience = Patience(say)
+    try:
+        yield
+    finally:
+        session.patience = None

@@ -42,3 +42,10 @@ def test_neither_an_unknown_outcome_nor_nodes_that_were_lost_before_are_waited_f
     with pytest.raises(type(error)):
         patience.Patience(Mock()).send(Mock(side_effect=error), is_repeatable=False)
     assert pauses == []
+
+
+def test_a_session_waits_only_while_its_command_runs():
+    session = SimpleNamespace(patience=None)
+    with patience.waiting(session, Mock()):
+        assert session.patience is not None
+    assert session.patience is None
