@@ -335,7 +335,8 @@ def test_an_offline_sale_keeps_its_seller_and_its_flags_whoever_sends_it(team):
             team.owner.post(f"/orders/{booked['order_id']}/review")
         return {step["by"] for step in booked["history"]}, [flag["kind"] for flag in booked.get("flags") or ()]
 
-    assert send("Ada") == ({f"Ada (via {team.name})"}, ["DISCOUNT"])
+    never_removed = "Wilhelmina"  # other tests of this store remove an Ada
+    assert send(never_removed) == ({f"{never_removed} (via {team.name})"}, ["DISCOUNT"])
     assert send(team.name.upper()) == ({team.name}, [])
     assert team.owner.post("/sales", json=sale | {"sold_by": "Ada"}).json["errors"][0]["param"] == "sold_by"
 

@@ -17,7 +17,7 @@ from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.events import watermark
-from store_manager.services.system import backup_deadlines, backup_records, repair_alarms
+from store_manager.services.system import backup_deadlines, backup_keys, backup_records, repair_alarms
 from tests.support.plugins.times import at
 
 if TYPE_CHECKING:
@@ -113,6 +113,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setattr(repair_rows, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
     monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
     monkeypatch.setattr(backup_deadlines, "find_limit_hours", lambda _: 0)
+    monkeypatch.setattr(backup_keys, "find_alarm", lambda _: None)
     monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, None))
     monkeypatch.setattr(backup_records, "find_download_time", lambda: None)
     monkeypatch.setattr(watermark, "find_lag_s", lambda: None)
