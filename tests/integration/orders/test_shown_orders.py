@@ -125,8 +125,17 @@ def test_a_table_has_the_columns_and_cells_that_it_always_had(api):
     item = new_item("10.37", 2)
     order = api.on(api.sell(item, user_id=new_customer(api)), "returns", items=[one(item)], note="Torn")
     [row] = rows_of(api.app.test_client().get(f"/orders?ids={order['order_id']}", headers=CSV))
-    assert list(row)[-7:] == ["location", "reference", "paid", "due", "lines.note", "waiting", "has_address"]
-    assert len(row) == 35
+    assert list(row)[-8:] == [
+        "location",
+        "reference",
+        "paid",
+        "due",
+        "lines.note",
+        "waiting",
+        "has_address",
+        "paid_back",
+    ]
+    assert len(row) == 36
     assert row["returns"] == f"{order['returns'][0]['at']} 10.37 Torn {item['product_id']} 1 True"
     assert api.app.test_client().get("/sales/flagged", headers=CSV).text.split()[0].endswith("reviews,reference")
 
