@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import groupby
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import orjson
@@ -31,6 +32,12 @@ if TYPE_CHECKING:
 
 
 ROWS_PER_PAGE, LARGE_ROWS_PER_PAGE = 500, 20
+SUMS_PER_PAGE = 100
+"""Most sums have under 1 kB, and none has over `MAX_SMALL_BYTES`."""
+
+MAX_NARROW_COLUMNS, NARROW_PAGE_FACTOR = 8, 4
+"""Tables with few columns, such as indexes, are read in larger pages. So are the stocks, whose rows fill only few."""
+
 UNPAGED = 0
 FIRST_TOKEN, LAST_TOKEN = -(2**63), 2**63 - 1
 
@@ -39,7 +46,7 @@ _FIRST_ROWS = "PER PARTITION LIMIT 1"
 _WITHOUT_TIMES = (columns.BaseContainerColumn, columns.Counter)
 """Cassandra does not tell the write time and the expiry of these."""
 
-_WITH_LARGE_ROWS = (LocationSum, SalesSum, LargeSalesSum, PromotionList)
+_WITH_LARGE_ROWS = (LargeSalesSum, PromotionList)
 """These are read in small pages, as are the tables with a blob."""
 
 
@@ -66,12 +73,14 @@ class TableCopier:
         self.with_user_types = set(self._list_names(_has_user_type))
         self.counters = set(self._list_names(lambda column: isinstance(column, columns.Counter)))
         self._key = self._list_names(lambda column: column.partition_key)
+        self._partition_of = itemgetter(*self._key)
         self._clustering = self._list_names(_is_clustering)
         self.key_names = self._key + self._clustering
         self._static = self._key + self._list_names(lambda column: column.static)
         with_times = self._list_names(_has_times)
-        self._times = {name: (f"written_{index}", f"ttl_{index}") for index, name in enumerate(with_times)}
-        """By column: the names under which a scan returns its write time and its TTL."""
+        self._with_times = with_times
+        self._write_times = slice(len(self.columns), len(self.columns) + len(with_times))
+        self._ttls = slice(self._write_times.stop, None)
 
         self._name = model.__table_name__
         self._table = model.table_name()
@@ -79,6 +88,7 @@ class TableCopier:
         self._has_capitals = not all(map(str.islower, self.columns))
         has_blobs = any(isinstance(self.columns[name], columns.Blob) for name in with_times)
         self._has_large_rows = has_blobs or issubclass(model, _WITH_LARGE_ROWS)
+        self._has_sums = issubclass(model, (LocationSum, SalesSum))
         self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))
 
         self._scan = self._make_scan()
@@ -90,10 +100,10 @@ class TableCopier:
         return [name for name, column in self.columns.items() if is_wanted(column)]
 
     def _make_scan(self) -> Statement:
-        """Return the query for all columns, and then for the write time and TTL of each that has them."""
+        """Return the query for all columns, then for the write times of those that have one, then for their TTLs."""
         selected = [protect_name(name) for name in self.columns]
-        for name, (written, ttl) in self._times.items():
-            selected.append(f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}")
+        for function in ("WRITETIME", "TTL"):
+            selected += [f"{function}({protect_name(name)})" for name in self._with_times]
         return Statement(f"SELECT {', '.join(selected)} FROM {self._table}")
 
     def _make_find(self) -> Statement:
@@ -115,19 +125,28 @@ class TableCopier:
         return self._scan_by(self._scan, ())
 
     def _scan_by(self, scan: Statement, values: tuple[Any, ...]) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
-        size = LARGE_ROWS_PER_PAGE if self._has_large_rows else ROWS_PER_PAGE
-        page: Rows | None = _read(scan, values, scanned_rows.limit_page(self._name, size))
+        page: Rows | None = _read(scan, values, scanned_rows.limit_page(self._name, self._choose_page_size()))
         read_whole = None
         while page is not None:
-            for key, rows in groupby(page.current_rows, self._key_of):
+            for _, group in groupby(page.current_rows, self._partition_of):
+                rows = list(group)
+                key = self._key_of(rows[0])
                 if key == read_whole:
                     continue
-                if self._is_owned and page.paging_state and key == self._key_of(page.current_rows[-1]):
+                if self._is_owned and page.paging_state and rows[-1] is page.current_rows[-1]:
                     read_whole = key  # the next page could show a later version of this partition
                     yield key, self.find(key)
                 else:
-                    yield key, [self._copy(row) for row in rows]
+                    yield key, list(map(self._copy, rows))
             page = retry_until_response(page.read_next)
+
+    def _choose_page_size(self) -> int:
+        if self._has_large_rows:
+            return LARGE_ROWS_PER_PAGE
+        if self._has_sums:
+            return SUMS_PER_PAGE
+        is_narrow = len(self.columns) <= MAX_NARROW_COLUMNS or self._name in ("stocks", "stock_ledger")
+        return ROWS_PER_PAGE * NARROW_PAGE_FACTOR if is_narrow else ROWS_PER_PAGE
 
     def find(self, key: tuple[Any, ...]) -> list[RowCopy]:
         """Return a partition by one read, so that all rows are of the same version.
@@ -157,14 +176,30 @@ class TableCopier:
     def _read_pages(self, clause: str, values: tuple[Any, ...], size: int) -> Iterator[RowCopy]:
         return map(self._copy, _read_all(Statement(f"{self._scan.cql} {clause}"), values, size))
 
-    def make_insert(self, values: dict[str, Any], written_us: int, ttl_s: int) -> BatchPart:
-        """Return the insert of a row, for `write`. The values are in the form of JSON."""
+    def drop_repeats(self, rows: list[RowCopy]) -> list[RowCopy]:
+        """Return the rows of a partition, of which only the first one keeps the static values."""
+        static = self._static[len(self._key) :]
+        if not static:
+            return rows
+        own = self.columns.keys() - static
+        return rows[:1] + [
+            RowCopy({name: value for name, value in values.items() if name in own}, *times)
+            for values, *times in rows[1:]
+        ]
+
+    def split_partitions(self, rows: list[Any]) -> Iterator[list[Any]]:
+        """Yield the rows of a backup's line by partition. In an increment, a line may have several."""
+        return (list(some) for _, some in groupby(rows, lambda row: self._partition_of(row[0])))
+
+    def make_insert(self, values: dict[str, Any], written_us: int, ttl_s: int) -> tuple[BatchPart, int]:
+        """Return the insert of a row, for `write`, and about its bytes. The values are in the form of JSON."""
         if self._clustering and self._clustering[0] not in values:  # a partition that has only static values
             texts = [orjson.dumps(values.get(name)).decode() for name in self._static]
-            return self._insert_static, [*texts, written_us, ttl_s]
+            return (self._insert_static, [*texts, written_us, ttl_s]), sum(map(len, texts))
         if self._has_capitals:  # without quotes, Cassandra would change a name to lower case
             values = {f'"{name}"': value for name, value in values.items()}
-        return self._insert, [orjson.dumps(values).decode(), written_us, ttl_s]
+        encoded = orjson.dumps(values)
+        return (self._insert, [encoded.decode(), written_us, ttl_s]), len(encoded)
 
     def add_counts(self, values: dict[str, Any]) -> None:
         """Add a row's numbers to its counters, which can't be set. The values are in the form of JSON.
@@ -183,15 +218,22 @@ class TableCopier:
         return tuple(map(row.get, self._key))
 
     def _copy(self, row: dict[str, Any]) -> RowCopy:
-        values = {name: row[name] for name in self.columns if row[name] is not None}
-        times = [self._times[name] for name in values if name in self._times]
-        now_s = int(clocks.system_time().timestamp())
-        # Cassandra does not tell the times of a row that has only a key.
-        written_us = max((row[written] for written, _ in times), default=now_s * 1_000_000)
-        ttls = [row[ttl] for _, ttl in times] or [self._default_ttl_s]
-        if not times and isinstance(day := values.get("day"), Date):
-            now_s = max(now_s, day.seconds)  # a directory must last until its day, if a wrong clock has written it
-        return RowCopy(values, written_us, now_s + max(ttls) if all(ttls) else None)
+        cells = tuple(row.values())
+        values = {name: cell for name, cell in zip(self.columns, cells) if cell is not None}  # noqa: B905 - times follow
+        written = [cell for cell in cells[self._write_times] if cell is not None]
+        if not written:
+            return self._copy_key(values)
+        ttls = cells[self._ttls]
+        if any(ttls) and sum(map(bool, ttls)) == len(written):
+            return RowCopy(values, max(written), _read_clock_s() + max(filter(None, ttls)))
+        return RowCopy(values, max(written), None)
+
+    def _copy_key(self, values: dict[str, Any]) -> RowCopy:
+        """Return a row that has only a key. Cassandra does not tell its times."""
+        now_s = lasts_from_s = _read_clock_s()
+        if isinstance(day := values.get("day"), Date):
+            lasts_from_s = max(now_s, day.seconds)  # a directory must last until its day, if a wrong clock wrote it
+        return RowCopy(values, now_s * 1_000_000, lasts_from_s + self._default_ttl_s if self._default_ttl_s else None)
 
 
 class StockCopier(TableCopier):
@@ -252,6 +294,10 @@ class StockCopier(TableCopier):
         )
         for bounds in scanned_rows.list_slices(slices):
             yield from (row["operation_id"] for row in _read_all(in_slice, (*key, *bounds), ROWS_PER_PAGE))
+
+
+def _read_clock_s() -> int:
+    return int(clocks.system_time().timestamp())
 
 
 def _is_clustering(column: columns.Column) -> bool:

@@ -2,8 +2,9 @@
 
 The first line names the format, and the last line is the `Manifest`. Each other line is `[table, key, edition, rows]`.
 A partition that was read again has a higher edition, and only its last edition counts. A row is a `RowCopy`, with
-values as Cassandra's INSERT JSON takes them. The second line of an encrypted backup may be `{"shop": …}`, which a
-restore of the rows passes over. An increment has format 2, so that version 1.1.0 refuses it.
+values as Cassandra's INSERT JSON takes them. Only the first row of a line needs the static values. The second line of
+an encrypted backup may be `{"shop": …}`, which a restore of the rows passes over. An increment has format 2, so that
+version 1.1.0 refuses it.
 """
 
 from __future__ import annotations
@@ -19,12 +20,15 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
+from datetime import datetime, timedelta
+from functools import lru_cache
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
+from uuid import UUID
 
 import orjson
 from cassandra.cqlengine.usertype import UserType
+from cassandra.util import Date
 
 from store_manager import __version__
 from store_manager.maintenance.backups.errors import BackupFailed, BackupInvalid, StorageFailed
@@ -41,7 +45,8 @@ PARTIAL = ".partial"
 """The suffix of a file that is still being written."""
 
 _OPTIONS = orjson.OPT_APPEND_NEWLINE
-_PLAIN = frozenset({str, bool, type(None)})
+_PLAIN = frozenset({str, bool, UUID, type(None)})
+_EPOCH, _MILLISECOND = datetime(1970, 1, 1), timedelta(milliseconds=1)  # noqa: DTZ001 - as the driver's times
 
 
 @dataclass
@@ -105,9 +110,12 @@ class Writer:
             edition = manifest.editions[f"{table} {name}"] = manifest.editions.get(f"{table} {name}", 0) + 1
         if rows:
             known = manifest.columns.setdefault(table, [])
-            known += set[str]().union(*(row.values for row in rows)).difference(known)
+            known += set[str]().union(*[row.values for row in rows]).difference(known)
             manifest.rows += len(rows)
-            copied = [({column: _to_json(one) for column, one in values.items()}, *times) for values, *times in rows]
+            copied = [
+                ({column: one if type(one) in _PLAIN else _to_json(one) for column, one in values.items()}, at, until)
+                for values, at, until in rows
+            ]
             self._stream.write(orjson.dumps([table, name, edition, copied], option=_OPTIONS))
 
     def add_from(self, source: Source, manifest: Manifest, choose: Callable[[str, str, list[Any]], list[Any]]) -> None:
@@ -122,10 +130,13 @@ class Writer:
 
 def _to_json(value: Any) -> object:
     """Return a value of the driver as Cassandra reads it from JSON."""
-    if type(value) in _PLAIN or (type(value) is int and -(2**63) <= value < 2**63):
+    kind = type(value)
+    if kind in _PLAIN or (kind is int and -(2**63) <= value < 2**63):
         return value
     if isinstance(value, datetime):
-        return round(value.replace(tzinfo=UTC).timestamp() * 1000)
+        return round((value - _EPOCH) / _MILLISECOND)
+    if kind is Date:
+        return _write_day(value.days_from_epoch)
     if isinstance(value, bytes):
         return f"0x{value.hex()}"
     if isinstance(value, float):
@@ -133,10 +144,15 @@ def _to_json(value: Any) -> object:
     return _to_json_parts(value) if isinstance(value, Iterable) else str(value)
 
 
+@lru_cache(maxsize=4096)
+def _write_day(days_from_epoch: int) -> str:
+    return str(Date(days_from_epoch))
+
+
 def _to_json_parts(value: Any) -> object:
     if isinstance(value, Mapping):
         entries = ((_to_json(key), _to_json(one)) for key, one in getattr(value, "_items", None) or value.items())
-        return {key if isinstance(key, str) else orjson.dumps(key).decode(): one for key, one in entries}
+        return {str(key) if isinstance(key, str | UUID) else orjson.dumps(key).decode(): one for key, one in entries}
     if isinstance(value, UserType):  # instead of a named tuple, if cqlengine has registered the type with the driver
         return _to_json_fields({field.db_field_name: value[name] for name, field in value._fields.items()})
     if hasattr(value, "_asdict"):
@@ -213,14 +229,17 @@ def verify(path: Source) -> Manifest:
         raise BackupInvalid(f"{path} is truncated: its last line is missing. Use another backup") from error
 
 
-def read(path: Source, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
-    """Yield the table and the rows of each line that counts."""
-    return ((table, rows) for table, _, rows in _read_partitions(path, manifest))
+def read(path: Source, manifest: Manifest, tables: Iterable[str] | None = None) -> Iterator[tuple[str, list[Any]]]:
+    """Yield the table and the rows of each line that counts, by default of all tables."""
+    return ((table, rows) for table, _, rows in _read_partitions(path, manifest, tables))
 
 
-def _read_partitions(path: Source, manifest: Manifest) -> Iterator[tuple[str, str, list[Any]]]:
+def _read_partitions(
+    path: Source, manifest: Manifest, tables: Iterable[str] | None = None
+) -> Iterator[tuple[str, str, list[Any]]]:
+    beginnings = (b"[",) if tables is None else tuple(b"[" + orjson.dumps(table) for table in tables)
     for line in _read_lines(path):
-        if line.startswith(b"["):
+        if line.startswith(beginnings):
             table, name, edition, rows = orjson.loads(line)
             if edition == manifest.editions.get(f"{table} {name}", 0):
                 yield table, name, rows
@@ -255,7 +274,7 @@ def _read_lines(path: Source) -> Iterator[bytes]:
             if first not in (FIRST_LINE, FIRST_LINE_OF_INCREMENT):
                 reason = "needs a later release" if first.startswith(FORMAT) else "is not a backup"
                 raise BackupInvalid(f"{path} {reason} of Store Manager")
-            yield from stream
+            yield from io.BufferedReader(stream, 1 << 16)
     except (EOFError, zlib.error, gzip.BadGzipFile) as error:
         raise BackupInvalid(f"{path} is truncated, damaged, or not a backup ({error}). Use another backup") from error
     except OSError as error:

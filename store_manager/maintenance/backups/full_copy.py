@@ -153,7 +153,7 @@ class StoreCopy:
         if table == "invoices":  # the marks of the bookings are read last, so they may name later invoices
             last = max((row.values["sequence"] for row in rows), default=0)
             rows = [row for row in rows if row.values.get("invoice_sequence", 0) <= last]
-        self._writer.add(table, key, rows, replaces=replaces)
+        self._writer.add(table, key, self._tables[table].drop_repeats(rows), replaces=replaces)
         if rows and table in self._observers:
             self._observers[table](key, rows)
 

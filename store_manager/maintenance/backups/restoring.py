@@ -10,10 +10,10 @@ from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
-import orjson
 from cassandra.metadata import protect_name
 
 from store_manager import clocks
@@ -43,11 +43,16 @@ if TYPE_CHECKING:
     from store_manager.database.statements import BatchPart
     from store_manager.settings import Settings
 
+type SizedInsert = tuple[BatchPart, int]
+
 MAX_BATCH_BYTES = 16_000
 """Of JSON. Cassandra refuses a batch of several partitions from 50 kB on, by its own measure."""
 
-PARALLEL_BATCHES = 32
-"""About 0.5 MB are on their way. A node with 512 MB of heap accepts 12 MB from one client before it pushes back."""
+MAX_PARTITION_BATCH_BYTES = 64_000
+"""A batch of one partition may be larger. It costs the node a single write."""
+
+PARALLEL_BATCHES = 8
+"""Up to 0.5 MB are on their way. A node with 512 MB of heap accepts 12 MB from one client before it pushes back."""
 
 PAID_COSTS = "column:stocks.amount"
 
@@ -81,6 +86,7 @@ class Restore:
         self._servers_stopped = servers_stopped
         self._tables = tables.list_copiers()
         self._last_booking_us = 0
+        self._skips_data = bool(skipped)
         self.manifest = files.verify(backup)
         if self.manifest.previous:
             raise BackupInvalid(f"{backup} is an increment, and was not merged with the backups that it needs")
@@ -138,7 +144,8 @@ class Restore:
     def _is_too_new_for_its_maker(self) -> bool:
         if not self.manifest.version.startswith("1.") or upgrades.MIGRATION not in self.manifest.migrations:
             return False
-        rows = {values["name"]: values for _, values, _, _ in self._read_rows(("store_facts", "schema_migrations"))}
+        partitions = self._read_partitions(("store_facts", "schema_migrations"))
+        rows = {values["name"]: values for _, some in partitions for values, _, _ in some}
         has_fence = bool(rows.get(upgrades.OLDEST_RELEASE, {}).get("value"))
         return has_fence or rows[upgrades.MIGRATION]["outcome"] == NOT_NEEDED
 
@@ -189,7 +196,7 @@ class Restore:
     def _write_rows(self, on_progress: Callable[[str, int], object]) -> None:
         pending, done = deque[Future[None]](), 0
         with ThreadPoolExecutor(PARALLEL_BATCHES, thread_name_prefix="restore") as pool:
-            for batch in self._read_batches():
+            for batch in pack_batches(self._read_inserts()):
                 pending.append(pool.submit(table_rows.write, batch))
                 if len(pending) > PARALLEL_BATCHES:
                     pending.popleft().result()
@@ -201,38 +208,69 @@ class Restore:
     def _write_counters(self) -> None:
         """Add each count once to its empty table. After an unknown outcome, the next restore empties it again."""
         counting = {name for name, table in self._tables.items() if table.counters and name in self.manifest.columns}
-        for table, values, _, _ in self._read_rows(counting) if counting else ():
+        for table, rows in self._read_partitions(counting) if counting else ():
             try:
-                self._tables[table].add_counts(values)
+                for values, _, _ in rows:
+                    self._tables[table].add_counts(values)
             except OutcomeUnknown as error:
                 raise RestoreRefused(f"A write to table {table} got no response. Run the restore again") from error
 
-    def _read_rows(self, names: Collection[str]) -> Iterator[tuple[str, dict[str, Any], int, int | None]]:
-        """Yield the rows of these tables without leftovers: table, values, write time and expiry."""
-        for table, rows in files.read(self.backup, self.manifest):
-            for values, written_us, expires_s in rows if table in names else ():
-                yield table, undeclared_data.remove(values, self._tables[table], set()), written_us, expires_s
+    def _read_partitions(self, names: Collection[str]) -> Iterator[tuple[str, list[Any]]]:
+        """Yield the table and the rows of each partition, without leftovers. A row is values, write time and expiry."""
+        for table, rows in files.read(self.backup, self.manifest, names):
+            copier = self._tables[table]
+            for row in rows if self._skips_data else ():
+                row[0] = undeclared_data.remove(row[0], copier, set())
+            for partition in copier.split_partitions(rows):
+                yield table, partition
 
-    def _read_batches(self) -> Iterator[list[BatchPart]]:
-        """Yield the rows that have not expired. Those of a partition follow each other, so they share batches."""
-        batch: list[BatchPart] = []
-        size, now_s = 0, int(clocks.system_time().timestamp())
-        plain = {name for name, table in self._tables.items() if not table.counters}
-        for table, values, written_us, expires_s in self._read_rows(plain):
-            if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):
+    def _read_inserts(self) -> Iterator[list[SizedInsert]]:
+        """Yield the inserts of each partition, for its rows that have not expired."""
+        now_s = int(clocks.system_time().timestamp())
+        # If this clock is behind, a write time in its future would hide the store's next writes.
+        latest_us = (now_s - 1) * 1_000_000
+        plain = {name for name in self.manifest.columns.keys() & self._tables.keys() if not self._tables[name].counters}
+        for table, rows in self._read_partitions(plain):
+            if table == "store_facts" and rows[0][0]["name"] == RESTORING:
                 continue
             if table in BOOKINGS:
-                self._last_booking_us = max(self._last_booking_us, written_us)
-            # If this clock is behind, a write time in its future would hide the store's next writes.
-            times = min(written_us, (now_s - 1) * 1_000_000), expires_s - now_s if expires_s else 0
-            row_bytes = len(orjson.dumps(values))
-            if batch and size + row_bytes > MAX_BATCH_BYTES:
-                yield batch
-                batch, size = [], 0
-            batch.append(self._tables[table].make_insert(values, *times))
-            size += row_bytes
-        if batch:
+                self._last_booking_us = max(self._last_booking_us, *(written_us for _, written_us, _ in rows))
+            make_insert = self._tables[table].make_insert
+            yield [
+                make_insert(values, min(written_us, latest_us), expires_s - now_s if expires_s else 0)
+                for values, written_us, expires_s in rows
+                if not expires_s or expires_s > now_s
+            ]
+
+
+def pack_batches(partitions: Iterable[list[SizedInsert]]) -> Iterator[list[BatchPart]]:
+    """Yield batches of the inserts. Small partitions share a batch, and a large one has batches of its own."""
+    shared: list[BatchPart] = []
+    shared_bytes = 0
+    for inserts in partitions:
+        size = sum(map(itemgetter(1), inserts))
+        if size > MAX_BATCH_BYTES:
+            yield from _split_partition(inserts)
+            continue
+        if shared_bytes + size > MAX_BATCH_BYTES:
+            yield shared
+            shared, shared_bytes = [], 0
+        shared += map(itemgetter(0), inserts)
+        shared_bytes += size
+    if shared:
+        yield shared
+
+
+def _split_partition(inserts: list[SizedInsert]) -> Iterator[list[BatchPart]]:
+    batch: list[BatchPart] = []
+    batch_bytes = 0
+    for part, size in inserts:
+        if batch and batch_bytes + size > MAX_PARTITION_BATCH_BYTES:
             yield batch
+            batch, batch_bytes = [], 0
+        batch.append(part)
+        batch_bytes += size
+    yield batch
 
 
 def _name_options(names: Iterable[str]) -> str:

@@ -26,8 +26,8 @@ def find(path: files.Source, manifest: files.Manifest, tables: Mapping[str, Tabl
     for table, copier in known.items():
         found |= {f"column:{table}.{name}" for name in manifest.columns[table] if name not in copier.columns}
     if with_fields := {table for table, copier in known.items() if copier.with_user_types}:
-        for table, rows in files.read(path, manifest):  # the manifest does not list fields
-            for values, _, _ in rows if table in with_fields else ():
+        for table, rows in files.read(path, manifest, with_fields):  # the manifest does not list fields
+            for values, _, _ in rows:
                 remove(values, known[table], found)
     return found
 

@@ -24,6 +24,10 @@ def path(tmp_path):
     return tmp_path / "store.backup"
 
 
+def test_only_the_named_tables_are_read(path):
+    assert [len(list(files.read(path, files.verify(path), names))) for names in (["users"], ["user"], [])] == [1, 0, 0]
+
+
 def test_the_last_edition_counts_and_only_the_owner_can_read_it(path):
     assert list(files.read(path, files.verify(path))) == [("users", [[{"name": "Zoë\n"}, 2, None]])]
     assert path.stat().st_mode & 0o077 == 0
