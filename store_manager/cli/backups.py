@@ -78,8 +78,8 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, ne
 def _save(settings: Settings, target: Target) -> saving.Saved:
     try:
         with (
+            showing_rows("preparing the backup") as report,
             closing(connections.connect(settings)) as database,
-            showing_rows() as report,
             patience.waiting(database.session, partial(click.echo, err=True)),
         ):
             return saving.save(database, target, on_progress=report)

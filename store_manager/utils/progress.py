@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import sys
 import threading
-import time
 from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -76,8 +76,9 @@ def _printing_lines(describe: Callable[[], str]) -> Iterator[None]:
     def print_lines() -> None:
         pause_s = FIRST_LINE_AFTER_S
         while not ended.wait(pause_s):
-            click.echo(f"In progress: {describe()}", err=True)
-            pause_s = LINE_EVERY_S
+            if text := describe():
+                click.echo(f"In progress: {text}", err=True)
+                pause_s = LINE_EVERY_S
 
     printer = threading.Thread(target=print_lines, name="progress", daemon=True)
     printer.start()
@@ -88,20 +89,28 @@ def _printing_lines(describe: Callable[[], str]) -> Iterator[None]:
         printer.join()
 
 
+@dataclass
+class _Step:
+    name: str
+    rows: int = 0
+
+    def move_to(self, name: str, rows: int) -> None:
+        self.name = name
+        self.rows = rows
+
+    def __str__(self) -> str:
+        return f"{self.name}, {self.rows:,} so far" if self.rows else self.name
+
+
 @contextmanager
-def showing_rows() -> Iterator[Callable[[str, int], None]]:
-    """Yield a function that shows a step of a backup or restore, and its rows so far."""
-    pause_s, shown_s = 0.1 if console.is_terminal else LINE_EVERY_S, time.monotonic()
-    columns = SpinnerColumn(), TimeElapsedColumn(), TextColumn("{task.description}")
+def showing_rows(first_step: str = "") -> Iterator[Callable[[str, int], None]]:
+    """Yield a function that shows a step of a backup or restore, and its rows so far.
+
+    If the output is not a terminal, lines go to stderr from the first step on, also while a step reports nothing.
+    """
+    step = _Step(first_step)
+    columns = SpinnerColumn(), TimeElapsedColumn(), TextColumn("{task.fields[step]}")
     with Progress(*columns, console=console, transient=True, disable=not console.is_terminal) as bar:
-        task = bar.add_task("")
-
-        def report(step: str, rows: int) -> None:
-            nonlocal shown_s
-            if time.monotonic() - shown_s > pause_s or (console.is_terminal and not rows):
-                text, shown_s = f"{step}, {rows:,} so far" if rows else step, time.monotonic()
-                bar.update(task, description=text)
-                if not console.is_terminal:
-                    click.echo(f"In progress: {text}", err=True)
-
-        yield report
+        bar.add_task("", step=step)
+        with nullcontext() if console.is_terminal else _printing_lines(partial(str, step)):
+            yield step.move_to

@@ -1,6 +1,9 @@
 """The owner learns of a failed backup and of a full disk, and downloads a backup."""
 
+import threading
+
 from store_manager.errors import BackupFailed
+from store_manager.services.requests import progress
 from store_manager.services.system import backup_downloads, backup_records, disks
 from tests.support.waiting import until
 
@@ -15,14 +18,19 @@ def test_the_owner_is_warned_and_downloads_a_backup(page, monkeypatch, tmp_path)
 
     made, saved = tmp_path / "made", tmp_path / "saved"
     made.write_bytes(b"\xff\0whole")
+    has_shown = threading.Event()
 
     def make(_settings):
+        progress.note(0.25)
+        has_shown.wait(60)
         backup_records.record_download()
         return "shop.backup.age", made.open("rb")
 
     monkeypatch.setattr(backup_downloads, "make", make)
     page.driver.execute_cdp_cmd("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(saved)})
     page.click("Download a backup")
+    page.see("Making the backup: 25%")
+    has_shown.set()
     until((saved / "shop.backup.age").exists)
     assert (saved / "shop.backup.age").read_bytes() == made.read_bytes()
     page.see("The last backup is a download of")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -19,7 +19,7 @@ from store_manager.utils import prompts
 from store_manager.utils.progress import showing_rows
 
 if TYPE_CHECKING:
-    from contextlib import AbstractContextManager
+    from collections.abc import Callable, Iterator
     from pathlib import Path
 
     from store_manager.settings import Settings
@@ -35,8 +35,11 @@ def restore(
     """Restore a backup into the keyspace of the settings. Ask first, unless `yes` is set."""
     logs.configure("ERROR", "console")
     settings = saving.with_long_timeouts(load())
-    with fetch(address, settings, key, yes=yes) as backup, closing(connections.connect(settings)) as database:
-        planned = restoring.Restore(database, settings, backup, skip, confirmed=confirm)
+    with ExitStack() as opened:
+        backup = opened.enter_context(fetch(address, settings, key, yes=yes))
+        with showing_rows("verifying the backup"):
+            database = opened.enter_context(closing(connections.connect(settings)))
+            planned = restoring.Restore(database, settings, backup, skip, confirmed=confirm)
         describe_backup(planned)
         if not yes:
             hosts = ", ".join(settings.cassandra_hosts)
@@ -44,11 +47,26 @@ def restore(
         carry_out(planned, settings, confirm, skip, keep_keys=keep_keys)
 
 
-def fetch(
-    address: str, settings: Settings, key: Path | None, *, yes: bool = False
-) -> AbstractContextManager[OpenBackup]:
+@contextmanager
+def fetch(address: str, settings: Settings, key: Path | None, *, yes: bool = False) -> Iterator[OpenBackup]:
     """Open the backup of an address. If it is encrypted and there is no key file, ask for the key."""
-    return fetching.fetch(address, settings, partial(read_key, key), find_chooser(yes=yes))
+    shown = ExitStack()
+
+    def show_progress() -> None:
+        shown.enter_context(showing_rows("reading the backup"))
+
+    def ask[T](question: Callable[..., T], *arguments: object) -> T:
+        shown.close()  # the progress would be drawn over the question
+        reply = question(*arguments)
+        show_progress()
+        return reply
+
+    choose = find_chooser(yes=yes)
+    with shown:
+        show_progress()
+        with fetching.fetch(address, settings, partial(ask, read_key, key), choose and partial(ask, choose)) as backup:
+            shown.close()
+            yield backup
 
 
 def find_chooser(*, yes: bool) -> fetching.Chooser | None:

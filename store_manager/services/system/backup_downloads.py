@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import pickle
+import re
 import subprocess
 import sys
 import tempfile
 import threading
+import time
+from contextlib import suppress
 from pathlib import Path
-from typing import IO, TYPE_CHECKING
+from typing import IO, TYPE_CHECKING, cast
 
 from store_manager.errors import BackupFailed
+from store_manager.services.requests import progress
 from store_manager.services.system import backup_records, disks
 
 if TYPE_CHECKING:
@@ -19,6 +23,7 @@ if TYPE_CHECKING:
 TIMEOUT_S = 1800
 
 _COMMAND = (sys.executable, "-m", "store_manager.maintenance.backups.downloads")
+_PERCENT = re.compile(rb"(\d+)%\n")
 _one_at_a_time = threading.Lock()
 
 
@@ -29,15 +34,36 @@ def make(settings: Settings) -> tuple[str, IO[bytes]]:
         raise BackupFailed("Another backup is being made for a download. Try again when it is done")
     try:
         with tempfile.TemporaryDirectory(prefix="store-manager-backup-", dir=disks.find_scratch_folder()) as folder:
-            order = pickle.dumps((settings, folder))
-            child = subprocess.run(_COMMAND, input=order, stdout=subprocess.PIPE, timeout=TIMEOUT_S, check=False)  # noqa: S603
-            if child.returncode:
-                raise BackupFailed(child.stdout.decode() or "The backup ended early. The server's log says why")
+            _run_child(pickle.dumps((settings, folder)))
             [path] = Path(folder).iterdir()
             return path.name, path.open("rb")
-    except subprocess.TimeoutExpired as error:
-        raise BackupFailed("The store is too large for a download. Run `store-manager backup`") from error
     except OSError as error:
         raise BackupFailed(f"The backup can't be written: {error.strerror or error}") from error
     finally:
         _one_at_a_time.release()
+
+
+def _run_child(order: bytes) -> None:
+    """Wait until the child process has ended, and note its progress as that of this request."""
+    progress.note(0)
+    ends_s, failure = time.monotonic() + TIMEOUT_S, b""
+    with subprocess.Popen(_COMMAND, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:  # noqa: S603
+        timer = threading.Timer(TIMEOUT_S, child.kill)
+        timer.daemon = True
+        timer.start()
+        try:
+            with suppress(BrokenPipeError), cast("IO[bytes]", child.stdin) as stdin:  # if it has ended already
+                stdin.write(order)
+            for line in cast("IO[bytes]", child.stdout):
+                if percent := _PERCENT.fullmatch(line):
+                    progress.note(int(percent[1]) / 100)
+                else:
+                    failure += line
+            child.wait()
+        finally:
+            timer.cancel()
+            child.kill()
+    if child.returncode and time.monotonic() >= ends_s:
+        raise BackupFailed("The store is too large for a download. Run `store-manager backup`")
+    if child.returncode:
+        raise BackupFailed(failure.decode() or "The backup ended early. The server's log says why")

@@ -1,12 +1,14 @@
 """Encrypted backups on a schedule and for a download, and what `/health` says of them and of the disk."""
 
 import subprocess
+import sys
 import time
 from dataclasses import replace
 from datetime import timedelta
 from itertools import count
 from types import SimpleNamespace
 from unittest.mock import Mock
+from uuid import uuid4
 
 import pytest
 
@@ -158,12 +160,30 @@ def test_a_scheduled_backup_deletes_those_from_before_upgrades_after_30_days(
 
 def test_a_download_is_a_new_encrypted_backup(database, settings, tmp_path):
     product, keyed = shops.new_product(), replace(settings, backup_public_keys=(PUBLIC,))
-    with create_app(keyed, database).test_client().get("/backup") as response:
+    client, request_id = create_app(keyed, database).test_client(), str(uuid4())
+    with client.get("/backup", headers={"X-Request-ID": request_id}) as response:
         assert (response.status_code, response.data[:4]) == (200, b"age-"), response.data
+        assert client.get(f"/progress/{request_id}").json == {"percent": 99}
         (tmp_path / response.headers["Content-Disposition"].split('"')[1]).write_bytes(response.data)
     with fetching.fetch(str(tmp_path), keyed, SECRET.encode) as backup:
         rows = (rows for table, rows in files.read(backup, files.verify(backup)) if table == "products")
         assert str(product.product_id) in {values["product_id"] for some in rows for values, *_ in some}
+
+
+@pytest.mark.usefixtures("database")
+@pytest.mark.parametrize(
+    ("code", "timeout_s", "message"),
+    [
+        ("print('5%'); print('The disk is 100% full', end=''); exit(1)", 600, "^The disk is 100% full$"),
+        ("print('5%'); exit(1)", 600, "ended early"),
+        ("import time; time.sleep(600)", 0.1, "too large for a download"),
+    ],
+)
+def test_a_failed_download_says_why(settings, monkeypatch, code, timeout_s, message):
+    monkeypatch.setattr(backup_downloads, "_COMMAND", (sys.executable, "-c", code))
+    monkeypatch.setattr(backup_downloads, "TIMEOUT_S", timeout_s)
+    with pytest.raises(BackupFailed, match=message):
+        backup_downloads.make(settings)
 
 
 def test_a_download_that_outlasts_the_deadline_of_its_request_is_noted(database, settings, monkeypatch):

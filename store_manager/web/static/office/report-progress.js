@@ -1,11 +1,11 @@
-// Shows how far the store is with the long reports that the page waits for.
+// Shows how far the store is with the long reports or the backup that the page waits for.
 
-import { hooks } from "../ui/api.js";
+import { hooks, url } from "../ui/api.js";
 import { h, useLayoutEffect, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 
 export function ReportProgress() {
-  const [percent, setPercent] = useState(Infinity);
+  const [{ percent, isBackup }, setShown] = useState({ percent: Infinity, isBackup: false });
   useLayoutEffect(() => {
     /** @type {Map<string, number>} */
     const running = new Map();
@@ -15,13 +15,14 @@ export function ReportProgress() {
       } else {
         running.set(address, done);
       }
-      setPercent(Math.min(...running.values()));
+      const least = Math.min(...running.values());
+      setShown({ percent: least, isBackup: running.get(url("/backup")) === least });
     };
   }, []);
   if (percent === Infinity) {
     return null;
   }
-  const text = texts("ui")("report_progress", { percent });
+  const text = texts("ui")(isBackup ? "backup_progress" : "report_progress", { percent });
   return h(
     "div",
     { class: "report-progress" },
