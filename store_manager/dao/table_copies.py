@@ -183,8 +183,8 @@ class TableCopier:
             return rows
         own = self.columns.keys() - static
         return rows[:1] + [
-            RowCopy({name: value for name, value in values.items() if name in own}, *times)
-            for values, *times in rows[1:]
+            RowCopy({name: value for name, value in values.items() if name in own}, written_us, expires_s)
+            for values, written_us, expires_s in rows[1:]
         ]
 
     def split_partitions(self, rows: list[Any]) -> Iterator[list[Any]]:

@@ -4,6 +4,7 @@ It needs the history of the repository. The stores and backups of all releases a
 """
 
 import json
+import re
 import shutil
 import socket
 import subprocess
@@ -232,7 +233,7 @@ def test_a_shop_that_a_release_set_up_is_upgraded_and_its_increments_are_restore
         return f"/orders/{sale['order_id']}"
 
     def save_increment():
-        return dated_backups.number_of(Path(machine.type("backup").partition(": ")[0]).name) > 0
+        return dated_backups.number_of(Path(re.search(r"(\S+): .* verified", machine.type("backup"))[1]).name) > 0
 
     with opened(machine) as shop:
         shop.set_up("--backup-to", disk)
