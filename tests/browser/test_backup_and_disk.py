@@ -3,7 +3,6 @@
 import threading
 
 from store_manager.errors import BackupFailed
-from store_manager.services.requests import progress
 from store_manager.services.system import backup_downloads, backup_records, disks
 from tests.support.waiting import until
 
@@ -20,8 +19,8 @@ def test_the_owner_is_warned_and_downloads_a_backup(page, monkeypatch, tmp_path)
     made.write_bytes(b"\xff\0whole")
     has_shown = threading.Event()
 
-    def make(_settings):
-        progress.note(0.25)
+    def make(_settings, on_progress):
+        on_progress(0.25)
         has_shown.wait(60)
         backup_records.record_download()
         return "shop.backup.age", made.open("rb")
@@ -35,7 +34,7 @@ def test_the_owner_is_warned_and_downloads_a_backup(page, monkeypatch, tmp_path)
     assert (saved / "shop.backup.age").read_bytes() == made.read_bytes()
     page.see("The last backup is a download of")
 
-    def fail(_settings):
+    def fail(*_):
         raise BackupFailed("No space left on device")
 
     monkeypatch.setattr(backup_downloads, "make", fail)

@@ -14,10 +14,11 @@ from pathlib import Path
 from typing import IO, TYPE_CHECKING, cast
 
 from store_manager.errors import BackupFailed
-from store_manager.services.requests import progress
 from store_manager.services.system import backup_records, disks
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from store_manager.settings import Settings
 
 TIMEOUT_S = 1800
@@ -27,14 +28,17 @@ _PERCENT = re.compile(rb"(\d+)%\n")
 _one_at_a_time = threading.Lock()
 
 
-def make(settings: Settings) -> tuple[str, IO[bytes]]:
-    """Return the name and the open file of a new, verified backup. Closing it frees the disk. Raises `BackupFailed`."""
+def make(settings: Settings, on_progress: Callable[[float], object]) -> tuple[str, IO[bytes]]:
+    """Return the name and the open file of a new, verified backup. Closing it frees the disk.
+
+    `on_progress` gets the share that is done, from 0 to 1. Raises `BackupFailed`.
+    """
     backup_records.require_finished_restore()
     if not _one_at_a_time.acquire(blocking=False):
         raise BackupFailed("Another backup is being made for a download. Try again when it is done")
     try:
         with tempfile.TemporaryDirectory(prefix="store-manager-backup-", dir=disks.find_scratch_folder()) as folder:
-            _run_child(pickle.dumps((settings, folder)))
+            _run_child(pickle.dumps((settings, folder)), on_progress)
             [path] = Path(folder).iterdir()
             return path.name, path.open("rb")
     except OSError as error:
@@ -43,9 +47,9 @@ def make(settings: Settings) -> tuple[str, IO[bytes]]:
         _one_at_a_time.release()
 
 
-def _run_child(order: bytes) -> None:
-    """Wait until the child process has ended, and note its progress as that of this request."""
-    progress.note(0)
+def _run_child(order: bytes, on_progress: Callable[[float], object]) -> None:
+    """Wait until the child process has ended, and pass its progress on."""
+    on_progress(0)
     ends_s, failure = time.monotonic() + TIMEOUT_S, b""
     with subprocess.Popen(_COMMAND, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:  # noqa: S603
         timer = threading.Timer(TIMEOUT_S, child.kill)
@@ -56,7 +60,7 @@ def _run_child(order: bytes) -> None:
                 stdin.write(order)
             for line in cast("IO[bytes]", child.stdout):
                 if percent := _PERCENT.fullmatch(line):
-                    progress.note(int(percent[1]) / 100)
+                    on_progress(int(percent[1]) / 100)
                 else:
                     failure += line
             child.wait()

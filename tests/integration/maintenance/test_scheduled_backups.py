@@ -183,14 +183,14 @@ def test_a_failed_download_says_why(settings, monkeypatch, code, timeout_s, mess
     monkeypatch.setattr(backup_downloads, "_COMMAND", (sys.executable, "-c", code))
     monkeypatch.setattr(backup_downloads, "TIMEOUT_S", timeout_s)
     with pytest.raises(BackupFailed, match=message):
-        backup_downloads.make(settings)
+        backup_downloads.make(settings, quiet)
 
 
 def test_a_download_that_outlasts_the_deadline_of_its_request_is_noted(database, settings, monkeypatch):
     make = backup_downloads.make
 
-    def make_slowly(settings):
-        made = make(settings)
+    def make_slowly(*arguments):
+        made = make(*arguments)
         slow.setattr(context, "time", SimpleNamespace(monotonic=lambda: time.monotonic() + 3600))
         return made
 

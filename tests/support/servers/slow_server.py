@@ -19,7 +19,7 @@ def slowed(function):
     return call
 
 
-def make_backup(_settings):
+def make_backup(_settings, _on_progress):
     file = tempfile.TemporaryFile()  # noqa: SIM115 - the response closes it
     file.write(b"backup")
     file.seek(0)
