@@ -5,13 +5,12 @@ from __future__ import annotations
 import json
 import time
 from collections import Counter
-from contextlib import closing, contextmanager
+from contextlib import closing
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 import click
 from rich.console import Console
-from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn
 from rich.table import Table
 
 from store_manager import logs
@@ -26,10 +25,11 @@ from store_manager.schema import fences, former_links
 from store_manager.services.shop import regions
 from store_manager.services.system import sites, upgrades
 from store_manager.settings import load
+from store_manager.utils import progress
 from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
 
     from store_manager.settings import Settings
 
@@ -39,7 +39,6 @@ MAX_SHOWN = 1_000
 REPAIRED = "repaired"
 
 out = Console(highlight=False)
-err = Console(stderr=True, highlight=False)
 
 
 @dataclass
@@ -110,10 +109,13 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
     Exit status 3 means that it could not be checked, for example because the database does not respond.
     """
     logs.configure("WARNING", "console")
+    with checking():
+        settings = with_long_timeouts(load())
     with (
         checking(),
-        closing(connections.connect(settings := with_long_timeouts(load()))) as database,
-        patience.waiting(database.session, err.print),
+        progress.showing_rows("preparing the audit") as report,
+        closing(connections.connect(settings)) as database,
+        patience.waiting(database.session, progress.console.print),
     ):
         summary = _AuditSummary()
         if accept and not settings.store_address:
@@ -122,15 +124,13 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
         database.prepare()
         regions.remember_timezone(settings)
         verdict = Verdict(settings)
-        checks = audits.plan(GracePeriod.of(settings))
-        with _progress_bars([check.name for check in checks]) as bars:
-            for event in audits.run(checks, repair=repair or finish_upgrade):
-                if isinstance(event, Finding):
-                    summary.add(event)
-                    verdict.add(event)
-                else:
-                    summary.looked_at[event.check] = event.looked_at
-                    bars.update(event)
+        for event in _run_checks(settings, report, repair=repair or finish_upgrade):
+            if isinstance(event, Finding):
+                summary.add(event)
+                verdict.add(event)
+            else:
+                summary.looked_at[event.check] = event.looked_at
+        report("finishing the audit", 0)
         if finish_upgrade and verdict.may_finish_upgrade:
             if upgrades.is_finished():  # an earlier run may have died after it had opened the gate
                 former_links.convert()
@@ -156,27 +156,18 @@ def _require_auditable(settings: Settings, *, writes: bool) -> None:
         sites.require_active(settings)
 
 
-@dataclass(frozen=True)
-class _ProgressBars:
-    """A progress bar for each check."""
-
-    progress: Progress
-    tasks: dict[str, Any]
-
-    def update(self, event: audits.AuditProgress) -> None:
-        self.progress.update(self.tasks[event.check], completed=event.reached, looked_at=f"{event.looked_at:,}")
-
-
-@contextmanager
-def _progress_bars(names: list[str]) -> Iterator[_ProgressBars]:
-    columns = (
-        TextColumn("{task.description}"),
-        BarColumn(),
-        TaskProgressColumn(),
-        TextColumn("{task.fields[looked_at]}", justify="right"),
-    )
-    with Progress(*columns, console=err, transient=True) as progress:
-        yield _ProgressBars(progress, {name: progress.add_task(name, total=1, looked_at="") for name in names})
+def _run_checks(
+    settings: Settings, report: Callable[[str, int], None], *, repair: bool
+) -> Iterator[Finding | audits.AuditProgress]:
+    """Yield the events of an audit, and report how far it is."""
+    checks = audits.plan(GracePeriod.of(settings))
+    for number, check in enumerate(checks, 1):
+        step = f"check {number} of {len(checks)}, {check.name}"
+        report(step, 0)
+        for event in audits.run([check], repair=repair):
+            if isinstance(event, audits.AuditProgress):
+                report(f"{step} ({event.reached:.0%})", event.looked_at)
+            yield event
 
 
 def _print(summary: _AuditSummary, keyspace: str) -> None:

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 MAX_KEYS = 20
 """How many consignments one statement reads."""
 
+MAX_ROUTES = 100
 ROWS_PER_PAGE = 5_000
 
 LISTING = ListingTable(ConsignmentListing, ConsignmentListingDirectory, shards=1)
@@ -41,7 +42,11 @@ _LINE_COLUMNS = (
     *("product_id", "quantity", "unit_cost", "value", "sku", "name"),
     *("unit", "price_per", "pack_size", "supplier_sku"),
 )
-_FIND_ROUTE = prepare(_PARTITION.filter(step=0, line=0).only(["line", "source", "closed_at", "updated_at"]))
+_FIND_ROUTES = prepare(
+    ConsignmentRow.objects.filter(consignment_id__in=param("ids"), step=0, line=0).only(
+        ["consignment_id", "line", "source", "closed_at", "updated_at"]
+    )
+)
 _INSERT = prepare(ConsignmentRow.objects.insert(*_OWN_COLUMNS))
 _SET_NOTE = prepare(_ROW.update(note=param()))
 _SET_LINE = prepare(_ROW.update(**params(*_LINE_COLUMNS)))
@@ -66,7 +71,16 @@ def find_route(consignment_id: UUID) -> ConsignmentRow | None:
 
     Consistency: the read level. Idempotent. Partition: (consignment_id).
     """
-    return _FIND_ROUTE.one(consignment_id=consignment_id)
+    return _FIND_ROUTES.one(ids=[consignment_id])
+
+
+def find_routes(consignment_ids: Iterable[UUID]) -> dict[UUID, ConsignmentRow]:
+    """Return what `find_route` does for those of these consignments that exist, by id.
+
+    Consistency: the read level. Idempotent. Partitions: each (consignment_id), `MAX_ROUTES` a statement.
+    """
+    rows = (row for ids in chunks.split(consignment_ids, MAX_ROUTES) for row in _FIND_ROUTES.all(ids=ids))
+    return {row.consignment_id: row for row in rows}
 
 
 def find_many(consignment_ids: Iterable[UUID]) -> dict[UUID, Consignment]:

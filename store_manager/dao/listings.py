@@ -102,6 +102,7 @@ class ListingTable(IndexTable):
         is_dated: bool = False,
     ) -> None:
         super().__init__(rows, is_dated=is_dated)
+        self.directory = directory
         self.shards, self.forgets_days, self.is_popular = shards, forgets_days, is_popular
         self.remembered = StoreCache(dict[tuple[Any, ...], tuple[float, list[dict[str, Any]]]])
         self.announced = StoreCache(set[Partition])

@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
 
     from store_manager.models.base import StoreModel
+    from store_manager.models.stocks import Movement
 
 
 ROWS_PER_PAGE = 2_000
@@ -132,6 +133,17 @@ _JUDGED = sorted({*ENTRY_COLUMNS, *_OF_LEDGER})
 _PARTITIONS = prepare(StockEntry.objects.filter(product_id__in=param("ids")).only(_JUDGED), at_start=False)
 _FIRST_SPANS = prepare(
     LedgerMovement.objects.filter(product_id__in=param("ids"), span=0).only(_OF_LEDGER), at_start=False
+)
+_RECENT_OF_MANY = StockMovement.objects.filter(product_id__in=param("ids"), kind=MOVEMENT)
+_WHOLE_RECENT = prepare(_RECENT_OF_MANY, at_start=False)
+_WHOLE_FIRST_SPANS = prepare(LedgerMovement.objects.filter(product_id__in=param("ids"), span=0), at_start=False)
+_CONSIGNED = (
+    *("product_id", "sequence", "operation_id", "consignment_id", "delta"),
+    *("amount", "value_delta", "opening_value", "correction_value"),
+)
+_CONSIGNED_RECENT = prepare(_RECENT_OF_MANY.only(_CONSIGNED), at_start=False)
+_CONSIGNED_OLD = prepare(
+    LedgerMovement.objects.filter(product_id__in=param("ids"), span=param()).only(_CONSIGNED), at_start=False
 )
 
 FIRST_OPERATION, LAST_OPERATION = UUID(int=0), UUID(int=(1 << 128) - 1)
@@ -284,12 +296,20 @@ def scan_stocks() -> Iterator[ScanPage[Stock]]:
     Consistency: the read level. Idempotent. Partitions: all of the table, the first row only.
     """
     for page in scan_heads():
-        first = versions = 0
-        for end, head in enumerate(page.items, start=1):
-            versions += max(head.version or 0, VERSIONS_PER_PARTITION)
-            if versions >= VERSIONS_PER_PAGE or end == len(page.items):
-                yield ScanPage(page.items[first:end], page.reached)
-                first, versions = end, 0
+        yield from (ScanPage(heads, page.reached) for heads in _split_by_versions(page.items))
+
+
+def _split_by_versions(heads: list[Stock]) -> Iterator[list[Stock]]:
+    first = versions = 0
+    for end, head in enumerate(heads, start=1):
+        versions += max(head.version or 0, VERSIONS_PER_PARTITION)
+        if versions >= VERSIONS_PER_PAGE or end == len(heads):
+            yield heads[first:end]
+            first, versions = end, 0
+
+
+def _is_small(stock: Stock) -> bool:
+    return 0 < (stock.version or 0) <= VERSIONS_PER_PAGE
 
 
 def find_small_stocks(heads: list[Stock]) -> Iterator[tuple[list[StockEntry], list[LedgerMovement]]]:
@@ -298,11 +318,54 @@ def find_small_stocks(heads: list[Stock]) -> Iterator[tuple[list[StockEntry], li
     Consistency: the read level. Idempotent. Partitions: each (product_id), then each (product_id, span 0).
     """
     id_of = attrgetter("product_id")
-    small = [one.stock_id for one in heads if 0 < (one.version or 0) <= VERSIONS_PER_PAGE]
+    small = [one.stock_id for one in heads if _is_small(one)]
     found = {key: list(rows) for key, rows in groupby(_PARTITIONS.all(ids=small) if small else (), id_of)}
     archived = [key for key, rows in found.items() if rows[0].drained]
     ledgers = {key: list(rows) for key, rows in groupby(_FIRST_SPANS.all(ids=archived) if archived else (), id_of)}
     return ((rows, ledgers.get(key, [])) for key, rows in found.items())
+
+
+def find_short_histories(stocks: Iterable[Stock]) -> dict[UUID, list[Movement]]:
+    """Return by stock the whole movements of those of these that have at most `VERSIONS_PER_PAGE` versions.
+
+    A movement is missing if it was archived after its stock was read.
+    Consistency: the read level. Idempotent. Partitions: each (product_id, span 0), then each (product_id).
+    """
+    found: dict[UUID, list[Movement]] = {}
+    for some in _split_by_versions(list(filter(_is_small, stocks))):
+        drained: dict[UUID, int] = {stock.stock_id: stock.drained or 0 for stock in some}
+        archived = [key for key, version in drained.items() if version]
+        for old in _WHOLE_FIRST_SPANS.all(ids=archived) if archived else ():
+            if old.sequence <= drained[old.product_id]:
+                found.setdefault(old.product_id, []).append(old)
+        for recent in _WHOLE_RECENT.all(ids=list(drained)):
+            if recent.sequence > drained[recent.product_id]:
+                found.setdefault(recent.product_id, []).append(recent)
+    return found
+
+
+def scan_consigned() -> Iterator[ScanPage[Movement]]:
+    """Yield the movements that name a consignment, with their ids, units and amounts. Each comes once, or not at all.
+
+    A movement is missing if it was archived after its stock was read.
+    Consistency: the read level. Idempotent. Partitions: all of the stocks and of their ledgers.
+    """
+    for page in scan_stocks():
+        drained: dict[UUID, int] = {stock.stock_id: stock.drained or 0 for stock in page.items}
+        recent = _select_consigned(_CONSIGNED_RECENT, ids=list(drained))
+        found: list[Movement] = [one for one in recent if one.sequence > drained[one.product_id]]
+        for span in range(max(drained.values()) // LEDGER_SPAN + 1):
+            ids = [key for key, version in drained.items() if version >= max(span * LEDGER_SPAN, 1)]
+            old = _select_consigned(_CONSIGNED_OLD, ids=ids, span=span) if ids else ()
+            found += [
+                one for one in old if one.sequence <= drained[one.product_id] and one.sequence // LEDGER_SPAN == span
+            ]
+        yield ScanPage(found, page.reached)
+
+
+def _select_consigned[RowT](query: Query[RowT], **values: Any) -> Iterator[RowT]:
+    for page in _turn_pages(partial(query.rows, fetch_size=MOVEMENTS_PER_PAGE, **values)):
+        yield from (query.make(row) for row in page.current_rows if row["consignment_id"])
 
 
 def scan_stock(product_id: UUID) -> Iterator[StockPage]:

@@ -39,6 +39,7 @@ _FIND_POSTING = prepare(_POSTINGS.filter(position=param()))
 _LIST_POSTINGS = prepare(
     _POSTINGS.filter(position__lt=param("before")).order_by("-section", "-position").limit(param())
 )
+_LIST_ALL_POSTINGS = prepare(Posting.objects.filter(**params("till", "shift"), section__gt=HEAD), at_start=False)
 _ADD_POSTING = prepare(Posting.objects.if_not_exists().insert())
 
 
@@ -83,6 +84,14 @@ def list_postings(
     Consistency: the read level. Idempotent. Partition: (till, shift).
     """
     return _LIST_POSTINGS.all(till=till, shift=shift, section=section, before=before or "~", limit=limit)
+
+
+def list_all_postings(till: str, shift: int) -> list[Posting]:
+    """Return the cash movements and the receipts of a shift.
+
+    Consistency: the read level. Idempotent. Partition: (till, shift).
+    """
+    return _LIST_ALL_POSTINGS.all(till=till, shift=shift)
 
 
 def commit(after: Shift, posting: Posting | None = None) -> bool:

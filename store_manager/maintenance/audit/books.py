@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from functools import partial
+from collections import defaultdict
+from datetime import date, datetime
+from functools import cache, partial
 from typing import TYPE_CHECKING
 from uuid import UUID
 
+from store_manager.dao import chunks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import shifts as shift_rows
-from store_manager.maintenance.audit import liabilities
-from store_manager.maintenance.audit.checksums import Checksums
+from store_manager.maintenance.audit import card_sums, liabilities
+from store_manager.maintenance.audit.checksums import Checksums, Subtraction
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_repeatedly
 from store_manager.models import JournalDocument, JournalSum, OrderRow
-from store_manager.models.gift_cards import CardAction
+from store_manager.models.gift_cards import CardAction, CardOperation
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import RECEIPT, Posting
 from store_manager.services.indexes import periods
@@ -30,6 +33,7 @@ if TYPE_CHECKING:
 
     from store_manager.dao.scans import ScanPage
     from store_manager.models.orders import Order
+    from store_manager.models.tills import Shift
 
 
 class BookingCheck(Check[OrderRow, UUID]):
@@ -39,32 +43,44 @@ class BookingCheck(Check[OrderRow, UUID]):
 
     def __init__(self, grace: GracePeriod) -> None:
         super().__init__(grace)
-        self.checksums = Checksums(self._describe_rows)
+        self.checksums = Checksums({OrderRow: self._describe_rows})
         self._old_shortfalls: dict[UUID, tuple[Decimal, ...]] = {}
 
     def pages(self) -> Iterator[ScanPage[OrderRow]]:
-        """Subtract the journal and the receipts. Then yield the ids of the orders that differ."""
-        return self.checksums.compare([(JournalDocument, self._subtract_document), (Posting, self._subtract_posting)])
+        """Subtract the journal, the receipts and the cards' operations. Then yield the orders that differ."""
+        tables = [
+            Subtraction(JournalDocument, self._subtract_documents),
+            Subtraction(Posting, self._subtract_postings),
+            Subtraction(CardOperation, partial(card_sums.subtract_operations, self.checksums), card_sums.ROWS_PER_PAGE),
+        ]
+        return self.checksums.compare(OrderRow, tables)
 
     def _describe_rows(self, order: Order) -> Iterator[object]:
-        """Yield the documents and postings of an order. One that was posted to a later shift will differ."""
+        """Yield the documents, postings and operations of an order. One posted to a later shift will differ."""
         booked = _list_bookings(order)
         for booking in booked:
             position, figures = str(booking.position), booking.figures.encode()
-            yield JournalDocument, *journal_rows.partition_of(position), position, figures
+            yield "journal", *journal_rows.partition_of(position), position, figures
             if booking.first_shift:
-                yield Posting, *booking.first_shift, position, figures
-        if booked and any(self._judge_cards(order, booked)):
+                yield "shifts", *booking.first_shift, position, figures
+        if not booked:
+            return
+        added = [(card_sums.expect_kind(credit), credit) for credit in effects.credits_of(order)]
+        yield from (card_sums.describe_credit(credit) for kind, credit in added if kind)
+        must_read_cards = not all(kind for kind, _ in added) or any(liabilities.subtract_owed(added, booked))
+        if must_read_cards and any(self._judge_cards(order, booked)):
             self.checksums.mark_suspect(order.head.order_id)
 
-    def _subtract_document(self, row: JournalDocument) -> None:
-        if order_id := order_id_of(Position.parse(row.position)):
-            self.checksums.subtract(order_id, (JournalDocument, row.day, row.shard, row.position, row.figures))
+    def _subtract_documents(self, rows: list[JournalDocument]) -> None:
+        for row in rows:
+            if order_id := order_id_of(Position.parse(row.position)):
+                self.checksums.subtract(order_id, ("journal", row.day, row.shard, row.position, row.figures))
 
-    def _subtract_posting(self, row: Posting) -> None:
-        if row.section == RECEIPT and (order_id := order_id_of(Position.parse(row.position))):
-            figures = booked_figures_of(row).encode()
-            self.checksums.subtract(order_id, (Posting, row.till, row.shift, row.position, figures))
+    def _subtract_postings(self, rows: list[Posting]) -> None:
+        for row in rows:
+            if row.section == RECEIPT and (order_id := order_id_of(Position.parse(row.position))):
+                figures = booked_figures_of(row).encode()
+                self.checksums.subtract(order_id, ("shifts", row.till, row.shift, row.position, figures))
 
     def select_suspects(self, items: list[OrderRow]) -> list[UUID]:
         """Return the orders for which something is missing."""
@@ -124,9 +140,23 @@ def find_bookings(positions: list[Position]) -> dict[Position, Booking]:
     """Return the bookings of the orders and cards that these positions name."""
     order_ids, card_ids = ({UUID(one.source_id) for one in positions if one.source == kind} for kind in (ORDER, CARD))
     found = [one for order in order_rows.find_many(order_ids).values() for one in _list_bookings(order)]
-    for card in filter(None, map(card_rows.find, card_ids)):
-        found += card_bookings.list_bookings(card)
+    cards = card_rows.find_many(card_ids)
+    for card_id, operations in card_rows.list_operations_of_cards(cards).items():
+        found += filter(None, (card_bookings.booking_of(cards[card_id], one) for one in operations))
     return {one.position: one for one in found}
+
+
+def find_shifts(keys: Iterable[tuple[str, int]]) -> dict[tuple[str, int], Shift]:
+    """Return those of these shifts that exist, by till and number."""
+    numbers = defaultdict[str, list[int]](list)
+    for till, number in keys:
+        numbers[till].append(number)
+    return {
+        (till, number): shift
+        for till, of_till in numbers.items()
+        for some in chunks.split(of_till, scanned_rows.MAX_KEYS)
+        for number, shift in shift_rows.find_many(till, some).items()
+    }
 
 
 def judge_booking(booked: list[Booking], stored: dict[str, str] | None = None) -> Iterator[Finding]:
@@ -170,25 +200,27 @@ class JournalCheck(Check[JournalDocument, Position]):
     def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
         super().__init__(grace)
         self._checksums = checksums
+        self._list_days = cache(_list_days)
 
     def pages(self) -> Iterator[ScanPage[JournalDocument]]:
         """Yield the positions."""
         return scanned_rows.scan_table(JournalDocument, ("position",))
 
     def select_suspects(self, items: list[JournalDocument]) -> list[Position]:
-        """Return the closings, the bookings without a source, and one booking of each day that readers skip."""
+        """Return the bookings without a source, and one booking of each day that readers skip."""
         positions = [Position.parse(row.position) for row in items]
         uncleared = select_uncleared(positions, self._checksums)
-        known, one_per_day = find_bookings(uncleared), {one.at.date(): one for one in positions}
-        return [*(one for one in uncleared if one not in known), *filter(_is_skipped, one_per_day.values())]
+        of_tills = [one for one in uncleared if one.source == TILL]
+        heads = find_shifts(map(_shift_of, of_tills))
+        known = {*find_bookings(uncleared), *(one for one in of_tills if _has_document(heads.get(_shift_of(one)), one))}
+        one_per_day = {one.at.date(): one for one in positions}
+        skipped = [one for day, one in one_per_day.items() if day not in self._list_days(day.year)]
+        return [*(one for one in uncleared if one not in known), *skipped]
 
     def inspect(self, key: Position) -> list[Finding]:
         """Return what is wrong with a booking."""
         if key.source == TILL:
-            shift = shift_rows.find(key.source_id, int(key.part.partition("-")[0]), serial=True)
-            has_source = shift is not None and (
-                shift.closed_at == key.at or key in dict(shifts.list_recount_documents(shift))
-            )
+            has_source = _has_document(shift_rows.find(*_shift_of(key), serial=True), key)
         else:
             has_source = key in find_bookings([key])
         if not has_source:
@@ -205,6 +237,24 @@ class JournalCheck(Check[JournalDocument, Position]):
                 )
             ]
         return []
+
+
+def _shift_of(position: Position) -> tuple[str, int]:
+    return position.source_id, int(position.part.partition("-")[0])
+
+
+def _has_document(shift: Shift | None, position: Position) -> bool:
+    """Tell whether a position is that of a shift's closing, or of one of its recounts."""
+    if shift is None:
+        return False
+    return shift.closed_at == position.at or position in dict(shifts.list_recount_documents(shift))
+
+
+def _list_days(year: int) -> set[date]:
+    """Return the days of a year that are in the directory."""
+    first = datetime.min.replace(year=year)  # noqa: DTZ901 - naive UTC
+    last = datetime.max.replace(year=year)  # noqa: DTZ901 - naive UTC
+    return {row.start.date() for row in journal_rows.find_sums(Length.DAY, first, last.replace(microsecond=0))}
 
 
 def _is_skipped(position: Position) -> bool:

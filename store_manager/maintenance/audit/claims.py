@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
 
     from store_manager.dao.scans import ScanPage
+    from store_manager.maintenance.audit.checksums import Checksums
     from store_manager.models.base import UniqueModel
     from store_manager.services.unique_values.resources import UniqueResource
 
@@ -90,19 +91,45 @@ def _is_being_erased(row: object) -> TypeGuard[User]:
 
 
 class HolderCheck(Check[Any, UUID]):
-    """Checks every product, or every user."""
+    """Checks every product, or every user, and adds it to the `checksums`."""
 
-    def __init__(self, grace: GracePeriod, holders: Holders) -> None:
+    def __init__(self, grace: GracePeriod, holders: Holders, checksums: Checksums | None = None) -> None:
         super().__init__(grace)
         self.name = holders.table
         self._holders = holders
+        self._checksums = checksums
+        self._count = 0
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the rows, in any state."""
-        return self._holders.scan()
+        for page in self._holders.scan():
+            self._count += len(page.items)
+            yield page
 
-    def select_suspects(self, items: list[UniqueModel]) -> Iterator[UUID]:
-        """Return the rows that are incomplete or unfinished, lack a claim, or should be erased."""
+    def select_suspects(self, items: list[UniqueModel]) -> list[UUID]:
+        """Return the rows that seem wrong. The checks of the indexes will read these again, too."""
+        suspects = list(self._select_wrong(items))
+        if self._checksums:
+            self._add_rows(self._checksums, items, suspects)
+        return suspects
+
+    def _add_rows(self, checksums: Checksums, rows: list[UniqueModel], suspects: list[UUID]) -> None:
+        indexed = self._holders.resource.indexed
+        for row in rows:
+            key = self._holders.id_of(row)
+            if key in suspects or not indexed.can_check(row):
+                checksums.mark_suspect(key)
+            else:
+                checksums.add(indexed.model, key, row)
+
+    def finish(self) -> list[Finding]:
+        """Note that the checksums have all rows."""
+        if self._checksums:
+            self._checksums.finish_resources(self._holders.resource.model, self._count)
+        return []
+
+    def _select_wrong(self, items: list[UniqueModel]) -> Iterator[UUID]:
+        """Yield the rows that are incomplete or unfinished, lack a claim, or should be erased."""
         holders = self._holders
         active = [row for row in items if row.state == ResourceState.ACTIVE and not self._find_missing_columns(row)]
         finished = {holders.id_of(row) for row in active if holders.resource.pending_claim_of(row) is None}

@@ -11,16 +11,17 @@ from uuid import UUID
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
-from store_manager.maintenance.audit import books
-from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_unchanged
+from store_manager.maintenance.audit import books, card_sums
+from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.models.gift_cards import ACCOUNT, Card, CardOperation, GiftCard
 from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.orders import effects
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Container, Iterator
 
     from store_manager.dao.scans import ScanPage
+    from store_manager.maintenance.audit.checksums import Checksums
     from store_manager.models.orders import Order
 
 CARDS_PER_PAGE = 100
@@ -31,31 +32,50 @@ class CardCheck(Check[GiftCard, UUID]):
 
     name = "gift_cards"
 
+    def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
+        super().__init__(grace)
+        self._checksums = checksums
+
     def pages(self) -> Iterator[ScanPage[GiftCard]]:
         """Yield the ids of the cards."""
         return scanned_rows.scan_keys(GiftCard, size=CARDS_PER_PAGE)
 
     def select_suspects(self, items: list[GiftCard]) -> list[UUID]:
-        """Return every card."""
-        return [row.card_id for row in items]
+        """Return the cards that seem wrong. Of points and accounts, only the orders that differ are read for that."""
+        card_ids = [row.card_id for row in items]
+        cards = card_rows.find_many(card_ids)
+        histories = gift_cards.read_histories(card_ids)
+        return [key for key in card_ids if key not in cards or any(self._judge_quickly(cards[key], histories[key]))]
+
+    def _judge_quickly(self, card: Card, operations: list[CardOperation]) -> Iterator[Finding]:
+        cleared = {one.operation for one in operations if self._is_cleared(card, one)}
+        return self._judge(card, operations, cleared)
+
+    def _is_cleared(self, card: Card, operation: CardOperation) -> bool:
+        """Tell whether the checksums show that its order accounts for an operation."""
+        if self._checksums is None or not card_sums.is_summed(card, operation):
+            return False
+        return not self._checksums.differs(operation.order_id)
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with a card. One that has lost its balance counts as empty."""
         return inspect_unchanged(
             lambda: card_rows.find(key, serial=True) or gift_cards.empty_card(key),
             attrgetter("version"),
-            lambda card: list(self._judge(card)),
+            lambda card: list(self._judge(card, gift_cards.history(key))),
         )
 
-    def _judge(self, card: Card) -> Iterator[Finding]:
-        """Yield what is wrong with a card's balance, then with each of its operations."""
-        operations = gift_cards.history(card.card_id)
+    def _judge(self, card: Card, operations: list[CardOperation], cleared: Container[str] = ()) -> Iterator[Finding]:
+        """Yield what is wrong with a card's balance, then with each operation. Orders account for the `cleared`."""
         yield from _judge_balance(card, operations)
-        orders = order_rows.find_many({operation.order_id for operation in operations if operation.order_id})
-        for operation in operations:
-            yield from self._judge_operation(card, operation, orders.get(operation.order_id))
+        orders = order_rows.find_many(
+            one.order_id for one in operations if one.order_id and one.operation not in cleared
+        )
+        for one in operations:
+            has_order = one.operation in cleared or _accounts_for(orders.get(one.order_id), card, one)
+            yield from self._judge_operation(card, one, has_order=has_order)
 
-    def _judge_operation(self, card: Card, operation: CardOperation, order: Order | None) -> Iterator[Finding]:
+    def _judge_operation(self, card: Card, operation: CardOperation, *, has_order: bool) -> Iterator[Finding]:
         """Check that an operation took no more than it could, and that the journal or its order accounts for it."""
         where = f"gift_cards {card.card_id}, {operation.operation}"
         if _has_overdrawn(operation):
@@ -70,7 +90,7 @@ class CardCheck(Check[GiftCard, UUID]):
             severity = self.grace.with_recovery().judge_severity(operation.at)
             for finding in books.judge_booking([booking]):
                 yield replace(finding, severity=severity)
-        elif not (operation.kind or operation.counterpart_id or _accounts_for(order, card, operation)):
+        elif not (operation.kind or operation.counterpart_id or has_order):
             yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {operation.amount}", where)
 
 

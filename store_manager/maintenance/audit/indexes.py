@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from functools import partial
+from itertools import batched
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
@@ -12,50 +14,78 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.dao import words as word_rows
 from store_manager.dao import write_times as write_time_rows
 from store_manager.dao.indexes import IndexRow, IndexTable
-from store_manager.maintenance.audit.checksums import Checksums
+from store_manager.dao.scans import ScanPage
+from store_manager.maintenance.audit.checksums import Checksums, Subtraction
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
 from store_manager.services.catalogue import products
-from store_manager.services.indexes import indexed_resources, order_listings
+from store_manager.services.indexes import indexed_resources
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
 
-    from store_manager.dao.scans import ScanPage
+    from store_manager.models.base import StoreModel
     from store_manager.services.indexes.indexed_resources import IndexedResource
 
 MAX_REMEMBERED = 50_000
 """Of how many resources the expected rows are kept in memory: a resource has many search terms, far from each other."""
 
+MAX_ANNOUNCED = 500_000
+"""How many rows of a directory are kept in memory, in about 30 MB. Each further one costs a statement."""
+
+PAGES_TOGETHER = 10
+"""How many pages of ids are checked as one, because each partition of an index costs a statement a page."""
+
+_bucket_of = attrgetter("scope", "day", "shard")
+
 
 class IndexChecksums(Checksums):
-    """The sums of the index rows of orders. In a shared table, the rows of other resources differ."""
+    """The sums of the index rows of these kinds of resources. In a table that they share with others, those differ."""
 
-    def __init__(self) -> None:
-        indexed = order_listings.INDEXED
-        super().__init__(lambda order: ((row.table.name, row.values) for row in indexed.rows_of(order)))
-        self.indexed = indexed
-        self.tables = list(dict.fromkeys(index.table for index in indexed.indexes))
+    def __init__(self, *resources: IndexedResource[Any]) -> None:
+        super().__init__({indexed.model: partial(self._describe_rows, indexed) for indexed in resources})
+        self.resources = resources
+        tables = dict.fromkeys(index.table for indexed in resources for index in indexed.indexes)
+        self.tables = [table for table in tables if not table.keeps_rows]
+        self._found_shared: set[object] = set()
 
-    def compare_tables(self) -> Iterator[ScanPage[Any]]:
-        """Subtract the rows of all indexes of orders. Then yield the orders that differ."""
-        return self.compare([(table.model, partial(self._subtract_row, table)) for table in self.tables])
+    def _describe_rows(self, indexed: IndexedResource[Any], resource: object) -> Iterator[object]:
+        for row in indexed.rows_of(resource):
+            if row.table.keeps_rows:
+                self._look_for_shared(row)
+            else:
+                yield row.table.name, row.values
 
-    def _subtract_row(self, table: IndexTable, stored: Any) -> None:
-        row = table.row_from(stored)
-        self.subtract(row.key, (table.name, row.values))
+    def _look_for_shared(self, row: IndexRow) -> None:
+        """Look once for a row that many resources share, and that no sum can therefore have."""
+        shared = row.table, row.values[:-1]
+        if shared not in self._found_shared and index_rows.find_missing([row]):
+            self.mark_suspect(row.key)
+        else:
+            self._found_shared.add(shared)
+
+    def compare_tables(self, model: type[StoreModel]) -> Iterator[ScanPage[Any]]:
+        """Subtract the rows of all indexes, unless that is done. Then yield the resources of a Model that differ."""
+        return self.compare(
+            model, [Subtraction(table.model, partial(self._subtract_rows, table)) for table in self.tables]
+        )
+
+    def _subtract_rows(self, table: IndexTable, rows: list[Any]) -> None:
+        for values in map(attrgetter(*table.columns), rows):
+            self.subtract(values[-1], (table.name, values))
 
 
-def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, Any]]:
-    """Yield the checks of all indexes. Those of orders look only at what differs in the `checksums`."""
+def plan(grace: GracePeriod, checksums: Sequence[IndexChecksums]) -> Iterator[Check[Any, Any]]:
+    """Yield the checks of all indexes. Those that have `checksums` look only at what differs there."""
+    of_resource = {indexed: one for one in checksums for indexed in one.resources}
+    of_table = {table: one for one in checksums for table in one.tables}
     tables: dict[IndexTable, list[IndexedResource[Any]]] = {}
     for indexed in INDEXED_RESOURCES:
-        yield MissingRowCheck(grace, indexed, checksums if indexed is checksums.indexed else None)
+        yield MissingRowCheck(grace, indexed, of_resource.get(indexed))
         for index in indexed.indexes:
             if index.is_exact:
                 tables.setdefault(index.table, []).append(indexed)
-    for table, of_table in tables.items():
-        yield DeadRowCheck(grace, table, of_table, checksums if table in checksums.tables else None)
+    yield from (DeadRowCheck(grace, table, resources, of_table.get(table)) for table, resources in tables.items())
     yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listing_rows.ListingTable))
 
 
@@ -70,7 +100,12 @@ class MissingRowCheck(Check[Any, UUID]):
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the ids of the resources."""
-        return self._checksums.compare_tables() if self._checksums else scanned_rows.scan_keys(self._indexed.model)
+        model = self._indexed.model
+        if self._checksums:
+            yield from self._checksums.compare_tables(model)
+            return
+        for pages in batched(scanned_rows.scan_keys(model), PAGES_TOGETHER, strict=False):
+            yield ScanPage([item for page in pages for item in page.items], pages[-1].reached)
 
     def select_suspects(self, items: list[Any]) -> list[UUID]:
         """Return the resources that lack a row."""
@@ -173,14 +208,25 @@ class BucketCheck(Check[Any, listing_rows.Partition]):
     def __init__(self, grace: GracePeriod, table: listing_rows.ListingTable) -> None:
         super().__init__(grace)
         self.name, self._table = f"{table.name} buckets", table
+        self._announced: set[int] = set()
 
     def pages(self) -> Iterator[ScanPage[Any]]:
-        """Yield the buckets."""
-        return scanned_rows.scan_keys(self._table.model)
+        """Remember the hashes of the directory's rows, up to `MAX_ANNOUNCED`. Then yield the buckets."""
+        for page in scanned_rows.scan_table(self._table.directory):
+            self._announced.update(hash(_bucket_of(row)) for row in page.items)
+            if len(self._announced) >= MAX_ANNOUNCED:
+                break
+            yield ScanPage([], 0.0)
+        yield from scanned_rows.scan_keys(self._table.model)
+
+    def finish(self) -> list[Finding]:
+        """Forget the directory."""
+        self._announced.clear()
+        return []
 
     def select_suspects(self, items: list[Any]) -> list[listing_rows.Partition]:
-        """Return every bucket, because an inspection is only one read."""
-        return [(item.scope, item.day, item.shard) for item in items]
+        """Return the buckets that are not known to be in the directory."""
+        return [bucket for bucket in map(_bucket_of, items) if hash(bucket) not in self._announced]
 
     def inspect(self, key: listing_rows.Partition) -> list[Finding]:
         """Return a finding if the directory lacks a bucket, which is always announced before its first row."""

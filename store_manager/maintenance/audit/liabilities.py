@@ -7,6 +7,8 @@ agree if the orders do.
 
 from __future__ import annotations
 
+from collections import defaultdict
+from decimal import Decimal
 from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
@@ -19,8 +21,7 @@ from store_manager.services.orders import effects
 from store_manager.services.reports import card_balances
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-    from decimal import Decimal
+    from collections.abc import Iterable, Mapping
     from uuid import UUID
 
     from store_manager.models.orders import Order
@@ -31,15 +32,22 @@ MAX_NAMED = 10
 
 def find_shortfall(order: Order, booked: list[Booking]) -> tuple[Decimal, ...]:
     """Return how much less the bookings of an order owe than its cards got: for each kind of card."""
+    added = [
+        ((card_rows.find(one.card_id) or gift_cards.empty_card(one.card_id)).kind, one)
+        for one in effects.credits_of(order)
+    ]
+    return subtract_owed(added, booked)
+
+
+def subtract_owed(added: Iterable[tuple[str | None, effects.Credit]], booked: list[Booking]) -> tuple[Decimal, ...]:
+    """Return for each kind of card what these credits, each with its kind, add beyond what the bookings owe."""
     figures = Figures()
     for booking in booked:
         figures.add_all(booking.figures)
-    added = [
-        (card_rows.find(one.card_id) or gift_cards.empty_card(one.card_id), one.amount + one.held)
-        for one in effects.credits_of(order)
-    ]
-    pairs = zip(card_balances.sum_by_kind(added), card_balances.owed_by(figures), strict=True)
-    return tuple(on_cards - in_journal for on_cards, in_journal in pairs)
+    on_cards = defaultdict[str | None, Decimal](Decimal)
+    for kind, credit in added:
+        on_cards[kind] += credit.amount + credit.held
+    return tuple(on_cards[kind] - owed for kind, owed in zip(KINDS, card_balances.owed_by(figures), strict=True))
 
 
 def is_from_before_the_upgrade(order: Order) -> bool:

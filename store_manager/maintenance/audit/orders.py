@@ -13,7 +13,7 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.models.intents import Scope
-from store_manager.models.orders import STATUSES, Order, OrderStatus
+from store_manager.models.orders import STATUSES, Order, OrderRow, OrderStatus
 from store_manager.services.documents.intents import Intent
 from store_manager.services.orders import crash_recovery
 
@@ -44,7 +44,7 @@ class OrderCheck(Check[Order, UUID]):
         for order in (order for order in items if order.head.status != OrderStatus.VOID):
             if order.head.settled and not any(find_missing_data(order)) and not any(find_wrong_money(order)):
                 for checksums in self._checksums:
-                    checksums.add(order)
+                    checksums.add(OrderRow, order.head.order_id, order)
             else:
                 for checksums in self._checksums:
                     checksums.mark_suspect(order.head.order_id)
@@ -53,7 +53,7 @@ class OrderCheck(Check[Order, UUID]):
     def finish(self) -> list[Finding]:
         """Note that the checksums have all orders."""
         for checksums in self._checksums:
-            checksums.finish_orders(self._count)
+            checksums.finish_resources(OrderRow, self._count)
         return []
 
     def inspect(self, key: UUID) -> list[Finding]:

@@ -124,14 +124,14 @@ class ReservationCheck(Check[OrderRow, UUID]):
 
     def __init__(self, grace: GracePeriod) -> None:
         super().__init__(grace)
-        self.checksums = Checksums(_describe_operations)
+        self.checksums = Checksums({OrderRow: _describe_operations})
         self._lock = threading.Lock()
         self._unproven: Unproven = {}
         self._unproven_count = 0
 
     def pages(self) -> Iterator[ScanPage[OrderRow]]:
         """Yield the ids of the orders that differ."""
-        return self.checksums.select_orders()
+        return self.checksums.select_resources(OrderRow)
 
     def select_suspects(self, items: list[OrderRow]) -> Iterator[UUID]:
         """Return the orders with an operation that seems wrong."""

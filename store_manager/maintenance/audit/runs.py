@@ -36,6 +36,7 @@ from store_manager.maintenance.audit.tills import ShiftCheck
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
+from store_manager.services.indexes import consignment_listings, order_listings
 from store_manager.services.system import backup_records
 
 if TYPE_CHECKING:
@@ -62,21 +63,25 @@ class AuditProgress:
 
 def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
     """Return the checks of one audit, in their order: later checks use the checksums that earlier ones have filled."""
-    reservations, listed, bookings = ReservationCheck(grace), indexes.IndexChecksums(), BookingCheck(grace)
+    reservations, bookings = ReservationCheck(grace), BookingCheck(grace)
+    listed_holders = indexes.IndexChecksums(products.INDEXED, users.INDEXED)
+    listed_orders = indexes.IndexChecksums(order_listings.INDEXED)
+    listed_consignments = indexes.IndexChecksums(consignment_listings.INDEXED)
+    consignments = ConsignmentCheck(grace, listed_consignments)
     return [
-        HolderCheck(grace, PRODUCTS),
-        HolderCheck(grace, USERS),
+        HolderCheck(grace, PRODUCTS, listed_holders),
+        HolderCheck(grace, USERS, listed_holders),
         ClaimCheck(grace),
-        ConsignmentCheck(grace),
-        OrderCheck(grace, [reservations.checksums, listed, bookings.checksums]),
-        StockCheck(grace, reservations.checksums),
+        consignments,
+        OrderCheck(grace, [reservations.checksums, listed_orders, bookings.checksums]),
+        StockCheck(grace, reservations.checksums, consignments.checksums),
         reservations,
-        *indexes.plan(grace, listed),
+        *indexes.plan(grace, [listed_holders, listed_orders, listed_consignments]),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
         StockBooksCheck(grace),
         SalesSumCheck(grace),
         bookings,
-        CardCheck(grace),
+        CardCheck(grace, bookings.checksums),
         ShiftCheck(grace, bookings.checksums),
         JournalCheck(grace, bookings.checksums),
         JournalSumCheck(grace),

@@ -11,13 +11,12 @@ from copy import copy
 from dataclasses import replace
 from datetime import date
 from functools import partial
-from itertools import takewhile
+from itertools import chain, takewhile
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 from zoneinfo import ZoneInfo
 
 from store_manager import clocks
-from store_manager.dao import chunks
 from store_manager.dao import former_costs as former_cost_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import products as product_rows
@@ -45,9 +44,15 @@ if TYPE_CHECKING:
     from store_manager.models.consignments import Consignment
     from store_manager.models.former_costs import FormerCost
     from store_manager.models.month_closings import MonthClosing
-    from store_manager.models.stocks import Stock
+    from store_manager.models.stocks import Movement, Stock
     from store_manager.models.valuations import ClosedStock
     from store_manager.services.valuation.rules import Facts, Totals
+
+
+PRODUCTS_PER_PAGE = 100
+
+VERSIONS_AT_ONCE = 4_000
+"""About how many movements of short histories are in memory together."""
 
 
 class StockBooksCheck(Check[Product, UUID]):
@@ -56,14 +61,13 @@ class StockBooksCheck(Check[Product, UUID]):
     name = "stock_books"
 
     def pages(self) -> Iterator[ScanPage[Product]]:
-        """Yield the products."""
-        return scanned_rows.scan_products()
+        """Yield the ids of the products."""
+        return scanned_rows.scan_keys(Product, size=PRODUCTS_PER_PAGE)
 
     def select_suspects(self, items: list[Product]) -> Iterable[UUID]:
         """Return the products whose books seem wrong."""
-        for some in chunks.split([product.product_id for product in items], valuations.PRODUCTS_AT_ONCE):
-            stored = _StoredBooks(some)
-            yield from (product_id for product_id in some if self._judge(stored, product_id))
+        stored = _StoredBooks([product.product_id for product in items])
+        return [product_id for product_id in stored.read_ahead() if self._judge(stored, product_id)]
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with the books of a product."""
@@ -97,16 +101,36 @@ class _StoredBooks:
         self._valuations = valuation_rows.find_many(product_ids, valuation_rows.WHOLE)
         locations = {*self._basis.locations, *(code for closing in self._closings for code in closing.set_up_days)}
         self.stocks = valuations.read_stocks(product_ids, sorted(locations))
+        self._movements: dict[UUID, list[Movement]] = {}
         self._products = product_rows.find_many(product_ids)
         self._former_costs = former_cost_rows.list_many(key for key, one in self._products.items() if one.version > 1)
         self._documents = Documents()
         for key, noted in valuation_rows.find_many(self._valuations).items():
             self._valuations[key].changes = noted.changes  # a change is noted first, so these cover the sources
 
+    def read_ahead(self) -> Iterator[UUID]:
+        """Yield each product, once its movements and their routes were read together with those of others."""
+        product_ids: list[UUID] = []
+        versions = 0
+        for count, (product_id, stocks) in enumerate(self.stocks.items(), 1):
+            product_ids.append(product_id)
+            versions += sum(stock.version for stock in stocks)
+            if versions >= VERSIONS_AT_ONCE or count == len(self.stocks):
+                self._read_movements([stock for key in product_ids for stock in self.stocks[key]])
+                yield from product_ids
+                product_ids = []
+                versions = 0
+
+    def _read_movements(self, stocks: list[Stock]) -> None:
+        self._movements = scanned_rows.find_short_histories(stocks)
+        movements = chain.from_iterable(self._movements.values())
+        self._documents.read_routes(one.consignment_id for one in movements if one.consignment_id)
+
     def judge(self, product_id: UUID) -> Iterator[Finding]:
         """Yield what is wrong with a product's books. It goes forward in time, and so reads each movement once."""
         product = self._products.get(product_id) or Product(product_id=product_id, version=0)
-        reader = _FactReader(product, self._former_costs.get(product_id, []), self.stocks[product_id], self._documents)
+        former_costs = self._former_costs.get(product_id, [])
+        reader = _FactReader(product, former_costs, self.stocks[product_id], self._movements, self._documents)
         closed: Closed | None = None
         former: MonthClosing | None = None
         for count, closing in enumerate(self._closings, 1):
@@ -121,7 +145,7 @@ class _StoredBooks:
             row = None  # nobody uses it
         problem = self._judge_valuation(reader, row, closed) if row else None
         present = reader.read(reader.list_versions(self._basis), self._basis)
-        if row and (problem := problem or self._find_unnoted_change(row, present)):
+        if row and (problem := problem or self._find_unnoted_change(row, present, closed)):
             repair = partial(_value_again, product_id)
             yield Finding(
                 Code.VALUATION_WRONG, f"The product's valuation {problem}", f"valuations {product_id}", repair=repair
@@ -149,10 +173,10 @@ class _StoredBooks:
         is_same = product is not None and product.version == row.versions.get(PRODUCT_SOURCE)
         return bool(is_same or row.trusts_changes) and valuations.is_unchanged(row, self._basis)
 
-    def _find_unnoted_change(self, row: Valuation, present: Facts) -> str | None:
+    def _find_unnoted_change(self, row: Valuation, present: Facts, closed: Closed | None) -> str | None:
         """Return a problem if callers trust a valuation whose costs are outdated."""
         is_trusted = row.trusts_changes and valuations.is_unchanged(row, self._basis)
-        if is_trusted and row.costs != packing.pack_costs(rules.value(present).costs):
+        if is_trusted and row.costs != packing.pack_costs(rules.value(present, closed).costs):
             return "lacks a change of its cost, which nobody has noted"
         return None
 
@@ -160,11 +184,19 @@ class _StoredBooks:
 class _FactReader:
     """Reads the facts of one product up to given versions. It begins again only if it has to go back."""
 
-    def __init__(self, product: Product, former: list[FormerCost], stocks: list[Stock], documents: Documents) -> None:
+    def __init__(
+        self,
+        product: Product,
+        former: list[FormerCost],
+        stocks: list[Stock],
+        movements: Mapping[UUID, list[Movement]],
+        documents: Documents,
+    ) -> None:
         self.product = product
         self.stocks = {stock.place.location: stock for stock in stocks}
         self.ledger = Ledger()
-        self._histories = {code: History(stock) for code, stock in self.stocks.items()}
+        self._known = {code: movements.get(stock.stock_id, []) for code, stock in self.stocks.items()}
+        self._histories = {code: History(stock, known=self._known[code]) for code, stock in self.stocks.items()}
         self._former = former
         self._documents = documents
         self._basis: Basis | None = None
@@ -194,7 +226,9 @@ class _FactReader:
             self.ledger = Ledger()
         self._basis = basis
         for code in self.stocks.keys() & versions.keys():
-            self.ledger.catch_up(self.stocks[code].replace(version=versions[code]), basis, self._documents)
+            if code not in self.ledger.stocks or self.ledger.stocks[code].version < versions[code]:
+                stock = self.stocks[code].replace(version=versions[code])
+                self.ledger.catch_up(stock, basis, self._documents, self._known[code])
         documents = copy(self._documents)
         documents.find_consignment = partial(self._find_transfer, versions)  # type: ignore[assignment]
         ledger = replace(self.ledger, transfers=dict(self.ledger.transfers))  # `list_facts` forgets finished ones
@@ -248,7 +282,8 @@ class _ClosingCheck(NamedTuple):
         facts = facts._replace(product_costs=facts.product_costs[:product_costs])
         row = Valuation(product_id=self.reader.product.product_id, versions=versions)
         totals = self.closed.totals if self.closed else {}
-        valued = valuations.Valued(row, self.reader.ledger, facts, totals, rules.value(facts, self.closed))
+        result = rules.value(facts, self.closed, until=self.closing.last_day)
+        valued = valuations.Valued(row, self.reader.ledger, facts, totals, result)
         return list(closed_stock.list_rows(valued, self.closing.closing_id, self.former, self.closing.month))
 
 

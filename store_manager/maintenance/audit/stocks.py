@@ -52,13 +52,16 @@ MAX_NAMED = 5
 
 
 class StockCheck(Check[Stock, UUID]):
-    """Checks every stock. It subtracts what it reads from the `checksums`."""
+    """Checks every stock. It subtracts what it reads from the `checksums`. `consigned` are those of consignments."""
 
     name = "stocks"
 
-    def __init__(self, grace: GracePeriod, checksums: Checksums | None = None) -> None:
+    def __init__(
+        self, grace: GracePeriod, checksums: Checksums | None = None, consigned: Checksums | None = None
+    ) -> None:
         super().__init__(grace)
         self._checksums = checksums
+        self._consigned = consigned
 
     def pages(self) -> Iterator[ScanPage[Stock]]:
         """Yield the balances."""
@@ -84,7 +87,7 @@ class StockCheck(Check[Stock, UUID]):
         held: list[StockRow] = [one for one in operations if one.operation_state == OperationState.HELD]
         if (
             any(_check_head(_Reading(stock_id, held=sum(one.held or 0 for one in held)), head))
-            or any(_check_movements(stock_id, head, movements))
+            or any(_check_movements(stock_id, head, movements, consigned=self._consigned))
             or any(self._check_reservations(stock_id, held))
         ):
             return False
@@ -117,7 +120,7 @@ class StockCheck(Check[Stock, UUID]):
         return [
             *found,
             *_check_head(reading, reading.head),
-            *_check_movements(stock_id, reading.head, _scan_movements(stock_id, reading.head), proofs),
+            *_check_movements(stock_id, reading.head, _scan_movements(stock_id, reading.head), proofs, self._consigned),
         ]
 
     def _check_reservations(self, stock_id: StockId, held: list[StockRow]) -> Iterator[Finding]:
@@ -262,19 +265,23 @@ def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
 
 
 def _check_movements(
-    stock_id: StockId, head: _Head, movements: Iterable[ScannedMovement], proofs: StockProofs | None = None
+    stock_id: StockId,
+    head: _Head,
+    movements: Iterable[ScannedMovement],
+    proofs: StockProofs | None = None,
+    consigned: Checksums | None = None,
 ) -> Iterator[Finding]:
     """Yield what is wrong with the movements up to the version of the balance."""
     sums = _Sums(head.version)
-    consigned = {}
+    of_consignments = {}
     for movement in movements:
         sums.add(movement, head.drained)
         if movement.consignment_id:
-            consigned[movement.version] = movement
+            of_consignments[movement.version] = movement
         if proofs:
             proofs.subtract_movement(movement, head.drained)
     sums.finish()
-    yield from judge_stock_movements(stock_id, consigned.values())
+    yield from judge_stock_movements(stock_id, of_consignments.values(), consigned)
     if sums.returned:
         text = f"has deleted movements that have reappeared: versions {_join_names(sums.returned)}"
         yield _finding(Code.MOVEMENT_RETURNED, stock_id, text)

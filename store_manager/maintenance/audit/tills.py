@@ -18,7 +18,7 @@ from store_manager.services.money import shifts
 from store_manager.services.money.bookings import Booking, Position
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
 
     from store_manager.dao.scans import ScanPage
     from store_manager.maintenance.audit.checksums import Checksums
@@ -42,37 +42,49 @@ class ShiftCheck(Check[Shift, tuple[str, int]]):
 
     def select_suspects(self, items: list[Shift]) -> list[tuple[str, int]]:
         """Return the shifts that seem wrong. Only the orders that differ are read for that."""
-        return [
-            (row.till, row.shift) for row in items if _judge_shift((row.till, row.shift), self.grace, self._checksums)
-        ]
+        keys = [(row.till, row.shift) for row in items]
+        heads = books.find_shifts((till, number + step) for till, number in keys for step in (-1, 0, 1))
+        return [key for key in keys if key not in heads or any(self._judge_quickly(heads[key], heads))]
+
+    def _judge_quickly(self, shift: Shift, heads: Mapping[tuple[str, int], Shift]) -> Iterator[Finding]:
+        postings = shift_rows.list_all_postings(shift.till, shift.shift)
+        yield from _judge_sums(shift, heads.get((shift.till, shift.shift - 1)), postings)
+        yield from _judge_receipts(shift, postings, self._checksums)
+        yield from _judge_closing(shift, heads.get((shift.till, shift.shift + 1)))
+        yield from _judge_recounts(shift, self.grace)
 
     def inspect(self, key: tuple[str, int]) -> list[Finding]:
         """Return what is wrong with a shift."""
-        return _judge_shift(key, self.grace)
+        till, number = key
+        read = partial(shift_rows.find, till, number, serial=True)
+        shift = read()
+        if shift is None:
+            return [Finding(Code.SHIFT_SUM_WRONG, "It has postings, but no sums", _name(till, number))]
+
+        def judge_sums(head: Shift) -> list[Finding]:
+            return list(_judge_sums(head, shift_rows.find(till, number - 1), shift_rows.list_all_postings(*key)))
+
+        return [
+            *inspect_unchanged(read, attrgetter("version"), judge_sums),
+            *_judge_receipts(shift, shift_rows.list_all_postings(*key)),
+            *_judge_closing(shift, shift_rows.find(till, number + 1)),
+            *_judge_recounts(shift, self.grace),
+        ]
 
 
-def _judge_shift(key: tuple[str, int], grace: GracePeriod, checksums: Checksums | None = None) -> list[Finding]:
-    read, where = partial(shift_rows.find, *key, serial=True), f"shifts {key[0]}, {key[1]}"
-    shift = read()
-    if shift is None:
-        return [Finding(Code.SHIFT_SUM_WRONG, "It has postings, but no sums", where)]
-    return [
-        *inspect_unchanged(read, attrgetter("version"), lambda one: list(_judge_sums(one, where))),
-        *_judge_receipts(shift, where, checksums),
-        *_judge_closing(shift),
-        *_judge_recounts(shift, grace),
-    ]
+def _name(till: str, number: int) -> str:
+    return f"shifts {till}, {number}"
 
 
-def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
-    receipts, movements = (shift_rows.list_postings(shift.till, shift.shift, one) for one in (RECEIPT, CASH_MOVEMENT))
+def _judge_sums(shift: Shift, previous: Shift | None, postings: list[Posting]) -> Iterator[Finding]:
+    where = _name(shift.till, shift.shift)
+    receipts, movements = ([one for one in postings if one.section == section] for section in (RECEIPT, CASH_MOVEMENT))
     sums = Figures()
     for posting in (*receipts, *movements):
         sums.add_all(Figures.decode(posting.figures))
     recounts = {one.position: one.recount for one in movements if one.recount}
     if sums != Figures.decode(shift.figures) or recounts != shift.recounts:
         yield Finding(Code.SHIFT_SUM_WRONG, "The stored sums differ from the sums of its postings", where)
-    previous = shift_rows.find(shift.till, shift.shift - 1)
     cash, before = (previous.left_in_drawer, previous.last_number) if previous else (0, 0)
     if shift.opening_cash != cash:
         yield Finding(Code.SHIFT_SUM_WRONG, f"The previous shift left {cash}, not {shift.opening_cash}", where)
@@ -86,8 +98,9 @@ def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
         yield Finding(Code.RECEIPT_NUMBER_WRONG, f"Its receipts are not {before + 1} to {shift.last_number}", where)
 
 
-def _judge_receipts(shift: Shift, where: str, checksums: Checksums | None) -> Iterator[Finding]:
-    receipts = {Position.parse(one.position): one for one in shift_rows.list_postings(shift.till, shift.shift, RECEIPT)}
+def _judge_receipts(shift: Shift, postings: list[Posting], checksums: Checksums | None = None) -> Iterator[Finding]:
+    where = _name(shift.till, shift.shift)
+    receipts = {Position.parse(one.position): one for one in postings if one.section == RECEIPT}
     uncleared = books.select_uncleared(receipts, checksums)
     bookings = books.find_bookings(uncleared)
     for position in uncleared:
@@ -105,9 +118,9 @@ def _find_fault(posting: Posting, booking: Booking | None) -> str | None:
     return None
 
 
-def _judge_closing(shift: Shift) -> Iterator[Finding]:
+def _judge_closing(shift: Shift, following: Shift | None) -> Iterator[Finding]:
     # Until the next shift exists, the till's next use still writes the closing to the journal.
-    if shift.closed_at and shift_rows.find(shift.till, shift.shift + 1):
+    if shift.closed_at and following:
         position, figures = shifts.closing_document(shift)
         yield from books.judge_copy(position, figures, journal_rows.find_many([str(position)]))
 

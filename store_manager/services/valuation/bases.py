@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from decimal import Decimal
-from fractions import Fraction
-from math import ceil
 from typing import TYPE_CHECKING
 
 from store_manager import clocks, money
@@ -15,7 +13,7 @@ from store_manager.database import context
 from store_manager.models.locations import MAIN
 from store_manager.services.shop import locations, regions, set_up_days, shop
 from store_manager.services.valuation import calendars
-from store_manager.services.valuation.rules import FINE, NamedCost, to_cents
+from store_manager.services.valuation.rules import FINE, NamedCost, divide, to_cents
 from store_manager.settings import in_use
 
 if TYPE_CHECKING:
@@ -84,7 +82,8 @@ class Basis:
 
     def to_cost(self, units: int, amount: Decimal) -> int:
         """Return the cost of one unit, if so many cost an amount."""
-        return ceil(Fraction(amount.scaleb(money.decimal_places(self.currency))) * FINE / units)
+        cents, parts = amount.scaleb(money.decimal_places(self.currency)).as_integer_ratio()
+        return divide(cents * FINE, parts * units)
 
     def name_cost(self, at: datetime, units: int, amount: Decimal) -> NamedCost:
         """Return the fact that somebody has said at a moment (naive UTC) what so many units cost."""

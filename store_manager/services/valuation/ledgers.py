@@ -53,11 +53,11 @@ class Ledger:
         """Return what was read of the stock at a location."""
         return self.stocks.get(location, StockState())
 
-    def catch_up(self, stock: Stock, basis: Basis, documents: Documents) -> None:
-        """Add a stock's movements up to its version."""
+    def catch_up(self, stock: Stock, basis: Basis, documents: Documents, known: Iterable[Movement] = ()) -> None:
+        """Add a stock's movements up to its version. Those that are `known` are not read again."""
         location = stock.place.location
         state = self.stocks.setdefault(location, StockState())
-        history = History(stock, after=state.version)
+        history = History(stock, after=state.version, known=known)
         reader = Reader(history, basis, documents, state)
         for movement in map(history.get, range(state.version + 1, stock.version + 1)):
             self._note_initial(movement, location, basis)

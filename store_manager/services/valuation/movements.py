@@ -14,7 +14,7 @@ The ledger finds units before it sells them ahead, and takes them off again late
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from store_manager.dao import consignments as consignment_rows
@@ -106,9 +106,19 @@ class Documents:
     """
 
     def __init__(self) -> None:
-        self.find_route = cache(consignment_rows.find_route)
+        self._routes: dict[UUID, ConsignmentRow | None] = {}
         self.find_consignment = lru_cache(PAGES_KEPT)(consignment_rows.find)
         self.find_order = lru_cache(PAGES_KEPT)(order_rows.find)
+
+    def read_routes(self, consignment_ids: Iterable[UUID]) -> None:
+        """Read together the routes that `find_route` will be asked for."""
+        self._routes.update(consignment_rows.find_routes(key for key in consignment_ids if key not in self._routes))
+
+    def find_route(self, consignment_id: UUID) -> ConsignmentRow | None:
+        """Return the route of a consignment, or None."""
+        if consignment_id not in self._routes:
+            self._routes[consignment_id] = consignment_rows.find_route(consignment_id)
+        return self._routes[consignment_id]
 
 
 class Reader:

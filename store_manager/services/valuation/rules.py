@@ -50,6 +50,8 @@ class Figure(StrEnum):
 RECOUNTS = (Figure.MISSING, Figure.CORRECTED)
 """A move of these may have either sign. The units that a day finds offset those that it misses or loses."""
 
+_NO_CENTS = dict.fromkeys(Figure, 0)
+
 
 class Place(NamedTuple):
     """A location's stock, or the goods that it has sent and that have not arrived."""
@@ -144,8 +146,8 @@ class Result(NamedTuple):
     entries: list[Entry]
 
 
-def value(facts: Facts, closed: Closed | None = None) -> Result:
-    """Return a product's costs and entries. Without any cost, the entries have units and no value."""
+def value(facts: Facts, closed: Closed | None = None, *, until: date = date.max) -> Result:
+    """Return a product's costs and entries up to a day. Without any cost, the entries have units and no value."""
     moves = defaultdict[date, list[Move]](list)
     for move in net(facts.moves):
         moves[move.day].append(move)
@@ -160,7 +162,7 @@ def value(facts: Facts, closed: Closed | None = None) -> Result:
         fold.rounded.update(closed.totals)
         fold.changed.update(place for place, _ in closed.totals)
         entries += fold.list_entries(closed.last_day + timedelta(days=1), is_correction=True)
-    for day in days[first_open:]:
+    for day in days[first_open : bisect_right(days, until)]:
         fold.add_day(day, moves[day], revaluations.get(day))
         entries += fold.list_entries(day)
     return Result(fold.costs, entries)
@@ -309,7 +311,7 @@ class _Fold:
 
     def _round(self, place: Place, odd_transfers: int) -> dict[Figure, tuple[int, int]]:
         """Return a place's totals in cents. They add up to its units times the cost; the sales take the odd cents."""
-        cents = dict.fromkeys(Figure, 0) | {figure: to_cents(fine) for figure, fine in self.fine[place].items()}
+        cents = _NO_CENTS | {figure: to_cents(fine) for figure, fine in self.fine[place].items()}
         cents[Figure.TRANSFERS] += odd_transfers
         held, units = self.held[place], self.units[place]
         stock = to_cents(held * self.cost)

@@ -7,10 +7,12 @@ import os
 import subprocess
 import sys
 import time
+from collections import Counter
 from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from functools import partial
+from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any
 from unittest.mock import Mock
 from uuid import UUID, uuid4
@@ -47,6 +49,7 @@ from store_manager.maintenance.audit.orders import OrderCheck
 from store_manager.maintenance.audit.reservations import ReservationCheck
 from store_manager.maintenance.audit.sales import SalesSumCheck
 from store_manager.maintenance.audit.stocks import StockCheck
+from store_manager.models.shop import LoyaltyRule
 from store_manager.models.stocks import LEDGER_SPAN
 from store_manager.schema.errors import MigrationInvalid
 from store_manager.schema.moves import Migrating
@@ -62,19 +65,21 @@ from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.privacy import erasures
 from store_manager.services.recovery import recovery
-from store_manager.services.reports import sales
+from store_manager.services.reports import card_balances, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
+from store_manager.services.shop import shop
 from store_manager.services.stock import balances, ledger_archive, reservations
 from store_manager.services.unique_values import claims
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
+from store_manager.utils import progress
 from tests.support.crashes import crash_in
 from tests.support.database.keyspaces import reset, spare_keyspace, used
 from tests.support.database.schemas import migrate
 from tests.support.load import concurrent_buyers
-from tests.support.shop import shops
+from tests.support.shop import purchasing, shops
 from tests.support.shop.ledgers import balance
 from tests.support.shop.tills import TillClient, configured_shop
 from tests.support.shop.typed_skus import claim_as_typed, new_product_of_first_release
@@ -112,8 +117,8 @@ FOUND_BY: dict[type[Check[Any, Any]], tuple[str, ...]] = {
 
 FILLED_BY = {
     ReservationCheck: ("orders", "stocks"),
-    MissingRowCheck: ("orders",),
-    DeadRowCheck: ("orders", "indexes of orders"),
+    MissingRowCheck: ("products", "users", "orders"),
+    DeadRowCheck: ("products", "users", "orders", "indexes of orders", "indexes of products"),
 }
 """The checks that fill the checksums of a check. Without them it would look at every row, as no whole audit does."""
 
@@ -315,7 +320,7 @@ def test_the_orders_of_a_sound_store_are_read_once_and_all_rows_are_counted(coun
         assert shares == sorted(shares)
 
 
-def test_another_sound_stock_costs_only_one_read_for_its_books(counter, database, monkeypatch):
+def test_another_sound_stock_costs_no_statement(counter, database, monkeypatch):
     def count_reads():
         return sum(".stock" in cql for cql, _ in audit_and_record(database)[1])
 
@@ -324,7 +329,90 @@ def test_another_sound_stock_costs_only_one_read_for_its_books(counter, database
     before = count_reads()
     for _ in range(3):
         place_one()
-    assert count_reads() == before + 3
+    assert count_reads() == before
+
+
+def buy_and_sell_with_points(counter):
+    """Receive a new product and sell it to a new customer. Return the ids of the purchase order, product and order."""
+    shop.change({"loyalty": LoyaltyRule(points=5, per=Decimal(1))})
+    line = purchasing.item(purchasing.new_goods(5, category="Teas"), 3)
+    document = purchasing.purchase(counter, line | {"unit_cost": "2.00"}).sent()
+    document.post("arrivals", line)
+    sale = counter.sell(line, user_id=str(shops.new_user().user_id), till=counter.till)
+    return document.id, UUID(line["product_id"]), UUID(sale["order_id"])
+
+
+def test_further_deliveries_customers_and_points_cost_no_statement(counter, database, monkeypatch):
+    def count_reads():
+        events, statements = audit_and_record(database)
+        assert [one for one in events if isinstance(one, Finding)] == []
+        tables = Counter(cql.partition(" FROM ")[2].split()[0].rpartition(".")[2] for cql, _ in statements)
+        of_rows = ("stocks", "stock_ledger", "consignments", "consignment_listing", "gift_cards", "orders")
+        return {name: tables[name] for name in (*of_rows, "search_terms", "user_order_listing_directory")}
+
+    shops.drain(monkeypatch, buy_and_sell_with_points(counter)[1])
+    before = count_reads()
+    for _ in range(2):
+        buy_and_sell_with_points(counter)
+    assert count_reads() == before
+    assert all(before.values())
+
+
+def test_points_that_differ_from_their_order_are_found_although_the_card_adds_up(counter, plants):
+    order_id = buy_and_sell_with_points(counter)[2]
+    head, earned = plants.run("SELECT card_id, operation FROM @gift_cards")
+    row = "card_id = %s AND operation = %s"
+    plants.run(f"UPDATE @gift_cards SET balance = 77 WHERE {row}", *head.values())
+    plants.run(f"UPDATE @gift_cards SET amount = 77 WHERE {row}", *earned.values())
+    assert [one.code for one in find()] == [Code.CARD_OPERATION_WRONG]
+    plants.run("DELETE FROM @orders WHERE order_id = %s", order_id)
+    assert "No order accounts for 77" in {one.what for one in find()}
+
+
+def test_points_on_a_card_of_another_kind_are_found(counter, plants):
+    buy_and_sell_with_points(counter)
+    card_id = plants.run("SELECT card_id FROM @gift_cards")[0]["card_id"]
+    plants.run("UPDATE @gift_cards SET holds_points = null WHERE card_id = %s AND operation = ''", card_id)
+    assert [one.code for one in find()] == [Code.CARDS_DIFFER]
+
+
+def test_points_that_the_journal_does_not_owe_are_found(counter, monkeypatch):
+    buy_and_sell_with_points(counter)
+    monkeypatch.setattr(card_balances, "owed_by", lambda _: (0, 0, 0, 0))
+    assert [one.code for one in find()] == [Code.CARDS_DIFFER]
+
+
+@pytest.mark.parametrize("is_archived", [False, True])
+def test_a_delivery_with_another_amount_than_its_purchase_order_is_found(counter, plants, monkeypatch, is_archived):
+    consignment_id, product_id, _ = buy_and_sell_with_points(counter)
+    if is_archived:
+        shops.drain(monkeypatch, product_id)
+    table, part = ("stock_ledger", "span = 0") if is_archived else ("stocks", "kind = 2")
+    rows = f"product_id = {product_id} AND {part} AND sequence = 2"
+    [found] = plants.run(f"SELECT operation_id FROM @{table} WHERE {rows}")
+    row = rows if is_archived else f"{rows} AND operation_id = {found['operation_id']}"
+    plants.run(f"UPDATE @{table} SET amount = 6.01 WHERE {row}")
+    assert codes(consignment_id) == {Code.CONSIGNMENT_MOVEMENT_WRONG}
+
+
+def test_the_delivery_of_a_lost_purchase_order_is_found(counter, plants):
+    buy_and_sell_with_points(counter)
+    consignment_id, _, _ = buy_and_sell_with_points(counter)
+    plants.run("DELETE FROM @consignments WHERE consignment_id = %s", consignment_id)
+    assert codes(consignment_id) == {Code.CONSIGNMENT_MOVEMENT_WRONG, Code.LISTING_DEAD}
+
+
+def test_the_lost_name_of_a_category_is_listed_again(plants):
+    shops.new_product(category="Teas")
+    plants.run("DELETE FROM @category_names WHERE scope = %s", listing_rows.ALL)
+    is_mended("category_names", code=Code.LISTING_MISSING)
+
+
+def test_a_day_that_the_journals_directory_lacks_is_found(counter, plants):
+    counter.sell_units()
+    for row in plants.run("SELECT DISTINCT year FROM @journal_sums"):
+        plants.run("DELETE FROM @journal_sums WHERE year = %s", row["year"])
+    assert [one.what for one in find()] == ["Its day is not in the directory, so readers skip it"]
 
 
 def test_only_an_order_that_differs_is_read_again(counter, database):
@@ -1138,6 +1226,32 @@ def test_an_order_that_a_crash_left_is_wrong_only_once_the_recovery_of_the_servi
     exited, text = run_here(plants, "--json")
     [found] = json.loads(text)["findings"]
     assert (exited, found["code"], found["severity"]) == (status, "ORDER_LEFT", severity)
+
+
+def test_the_command_shows_progress_in_a_file_before_it_has_a_connection(plants, monkeypatch):
+    printed = SimpleQueue()
+    lines = []
+    monkeypatch.setattr(progress, "FIRST_LINE_AFTER_S", 0.001)
+    monkeypatch.setattr(progress, "LINE_EVERY_S", 0.001)
+    monkeypatch.setattr(progress, "click", Mock(echo=lambda text, err: err and printed.put(text)))
+
+    def connect(_settings):
+        lines.append(printed.get(timeout=30))
+        return Mock()
+
+    def finish_orders(_check):
+        while not (line := printed.get(timeout=30)).endswith("orders (100%), 1 so far"):
+            pass
+        lines.append(line)
+        return []
+
+    place_one()
+    monkeypatch.setattr(connections, "connect", connect)
+    monkeypatch.setattr(OrderCheck, "finish", finish_orders)
+    ran = CliRunner().invoke(main, ["audit", "--json"], env=plants.environment, catch_exceptions=False)
+    checks = len(audit.plan(GracePeriod(AT_ONCE)))
+    assert lines == ["In progress: preparing the audit", f"In progress: check 5 of {checks}, orders (100%), 1 so far"]
+    assert json.loads(ran.stdout)["wrong"] == 0
 
 
 def run(plants: Plants, *options: str) -> tuple[int, str]:

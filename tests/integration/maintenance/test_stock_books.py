@@ -5,6 +5,7 @@ from uuid import UUID
 
 import pytest
 
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.errors import DatabaseUnavailable
@@ -102,6 +103,7 @@ def test_an_outage_is_not_taken_for_a_missing_movement(shop, monkeypatch):
     def fail(*_, **__):
         raise DatabaseUnavailable("No node responds.")
 
+    monkeypatch.setattr(scanned_rows, "VERSIONS_PER_PAGE", 0)  # so that the stock is read in pages
     monkeypatch.setattr(stock_rows, "list_movements", fail)
     with pytest.raises(DatabaseUnavailable):
         audit(shop)

@@ -94,8 +94,15 @@ def test_the_audit_brings_a_correction_into_the_journal(counter):
 def test_the_audit_finds_a_shift_that_lacks_the_recount_of_its_posting(counter):
     close(counter, 1250)
     correct(counter, 125)
-    find = shift_rows.find
-    with patch.object(shift_rows, "find", lambda *key, **how: (one := find(*key, **how)) and one.replace(recounts={})):
+    find, find_many = shift_rows.find, shift_rows.find_many
+
+    def find_many_without_recounts(*keys):
+        return {number: shift.replace(recounts={}) for number, shift in find_many(*keys).items()}
+
+    with (
+        patch.object(shift_rows, "find", lambda *key, **how: (one := find(*key, **how)) and one.replace(recounts={})),
+        patch.object(shift_rows, "find_many", find_many_without_recounts),
+    ):
         assert "SHIFT_SUM_WRONG" in {one.code for one in audits.find_wrong()}
 
 
