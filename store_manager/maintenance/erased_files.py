@@ -44,6 +44,7 @@ def purge_if_due(node: Management, keyspace: str, now: datetime) -> None:
     for table in TABLES:
         node.compact(keyspace, table)
     node.compact("system", "batches")  # it has copies of the logged batches
+    node.clear_key_cache()
     metadata_rows.record(fact, until.isoformat())
 
 

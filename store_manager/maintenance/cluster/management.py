@@ -40,6 +40,7 @@ WORK_TIMEOUT_S = 86_400
 STORAGE = "org.apache.cassandra.db:type=StorageService"
 PROXY = "org.apache.cassandra.db:type=StorageProxy"
 GOSSIP = "org.apache.cassandra.net:type=Gossiper"
+CACHES = "org.apache.cassandra.db:type=Caches"
 REPAIRS = "org.apache.cassandra.db:type=RepairService"
 METRICS = "org.apache.cassandra.metrics"
 POLL_S = 1.0
@@ -193,6 +194,11 @@ class Management:
     def compact(self, keyspace: str, table: str) -> None:
         """Rewrite all data files of a table as one, without what has expired. Call `flush` first."""
         self._call(STORAGE, "forceKeyspaceCompaction", (False, "boolean"), (keyspace, "String"), ([table], "String[]"))
+
+    def clear_key_cache(self) -> None:
+        """Empty the cache of partition keys, and its saved copy on the disk. It keeps the keys of deleted rows too."""
+        self._call(CACHES, "invalidateKeyCache")
+        self._call(CACHES, "saveCaches")
 
     def set_compaction(self, keyspace: str, table: str, options: Mapping[str, str]) -> None:
         """Let the node compact a table with these options, until it restarts."""

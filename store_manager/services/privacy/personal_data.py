@@ -49,9 +49,7 @@ def _empty_row(user: User) -> None:
 
 
 PLACES = (
-    Place(
-        ("search_terms", "words", "user_listing", "group_members"), exported_as=("user",), erase=_remove_from_indexes
-    ),
+    Place(("search_terms", "user_listing", "group_members"), exported_as=("user",), erase=_remove_from_indexes),
     Place(("claims",), exported_as=("user",), erase=_release_addresses),
     Place(("mails",), exported_as=("mails",), erase=outbox.delete_all_of),
     Place(("order_addresses",), exported_as=("addresses",), erase=erased_addresses.delete_all_of),

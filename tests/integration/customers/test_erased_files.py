@@ -10,6 +10,7 @@ from store_manager import clocks
 from store_manager.maintenance import erased_files
 from store_manager.maintenance.cluster.errors import ManagementError
 from store_manager.maintenance.cluster.management import Management
+from store_manager.models import MODELS
 
 
 @pytest.fixture
@@ -36,10 +37,14 @@ def test_the_tables_are_compacted_once_when_the_tombstones_of_an_erasure_have_ex
 
     calls = purge(node, before + timedelta(days=11))
     assert calls[0] == call.flush_all()
-    for table in ("users", "claims", "search_terms", "words", "mails", "order_addresses"):
+    for table in ("users", "claims", "search_terms", "mails", "order_addresses"):
         assert call.compact("shop", table) in calls
     assert call.compact("shop", "orders") not in calls
     assert purge(node, before + timedelta(days=12)) == []
+
+
+def test_every_compacted_table_exists():
+    assert set(erased_files.TABLES) <= {model.__table_name__ for model in MODELS}
 
 
 def test_a_compaction_that_failed_is_repeated(api, node):
