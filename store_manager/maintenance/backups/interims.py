@@ -83,9 +83,9 @@ class Follower:
                 raise
 
     def _does_work_wait(self) -> bool:
-        """Tell whether work was noted since the last backup. A time in the future comes from a wrong clock."""
+        """Tell whether work was noted since the last backup. A wrong clock's time in the future counts as that."""
         end, now = work_notes.find_end(), clocks.now()
-        if end is None or end > now + MIN_GAP:
+        if end is None:
             return False
         return end + LONGEST_WRITE > self._saved_at or self._saved_at > now
 

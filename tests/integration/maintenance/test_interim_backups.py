@@ -107,6 +107,15 @@ def test_only_work_that_no_till_brings_back_is_followed(place, client):
         assert place.follow() is None
 
 
+def test_work_that_a_wrong_clock_has_dated_in_the_future_is_backed_up(place):
+    place.save_regular()
+    user = shops.new_user()
+    finish_background_work()
+    name, next_year = work_notes._name_of(work_notes.ANY_TABLE), clocks.now() + timedelta(days=365)
+    metadata_rows.record(name, next_year.isoformat())
+    assert f"users {user.user_id}" in place.follow().manifest.editions
+
+
 def test_backups_keep_their_distance_also_across_a_restart(place):
     place.save_regular()
     place.travel.by(seconds=PAUSE.seconds)
