@@ -37,7 +37,7 @@ caller: ContextVar[str | None] = ContextVar("caller", default=None)
 muted_warnings: set[str] = set()
 """The names or reasons of the warnings that this process does not log, because the operator has been told."""
 
-_DETAILS = frozenset(("request", "database_connected", "statement_prepared_late", "read_lowered"))
+_DETAILS = frozenset(("request", "database_connected", "read_lowered"))
 """The events that the journal shows only with LOG_LEVEL=DEBUG."""
 
 _TOLD_OTHERWISE = re.compile(r"cassandra\.(cluster|connection|pool|io)\b|_granian\S* Unexpected exit from worker")

@@ -213,7 +213,7 @@ class PreparingSession:
 
     def _prepare_late(self, cql: str) -> Any:
         self.prepared_late.append(cql)
-        log.info("statement_prepared_late", shape=cql)
+        log.debug("statement_prepared_late", shape=cql)
         return self._prepare(cql)
 
     def _prepare(self, cql: str) -> Any:

@@ -263,6 +263,14 @@ def test_a_statement_that_was_first_prepared_when_it_was_sent_is_named(session: 
     assert list(session.prepared_late) == [WRITE.cql]
 
 
+def test_preparing_a_statement_late_is_only_a_detail_of_the_log(session: PreparingSession, monkeypatch) -> None:
+    """A backup prepares hundreds of statements that way."""
+    logger = structlog.testing.CapturingLogger()
+    monkeypatch.setattr(sessions, "log", logger)
+    session.execute(WRITE, VALUES)
+    assert [call.method_name for call in logger.calls if call.args == ("statement_prepared_late",)] == ["debug"]
+
+
 def test_pages_are_fetched_one_by_one_each_with_the_time_that_is_left(
     session: PreparingSession, raw: FakeRaw, clock: list[float]
 ) -> None:

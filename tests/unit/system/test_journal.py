@@ -71,7 +71,7 @@ def test_events_and_prints_are_sentences_with_their_priority_and_details_need_th
 log.error("worker_died", workers=1)
 log.warning("printer_silent", printer="192.168.1.30", reason="timed out")
 log.info("request", method="POST", route="/sales", status=201, duration_ms=8.5)
-log.info("statement_prepared_late", shape="SELECT 1")
+log.debug("statement_prepared_late", shape="SELECT 1")
 logging.getLogger("cassandra.pool").warning("Host 127.0.0.1 has been marked down")
 logging.getLogger("_granian").error("Unexpected exit from worker-1")
 logging.getLogger("zeroconf").warning("No {socket}")
