@@ -19,7 +19,7 @@ ARG NPM_CONFIG_REGISTRY=
 RUN pip install --no-deps --no-build-isolation . && pip uninstall --yes pip setuptools
 
 FROM ${BASE_IMAGE}
-# compose/machine adds keepalived, and a Java for repairs.
+# Three nodes add a Java for repairs, and compose/machine also keepalived.
 ARG DEBIAN_PACKAGES=
 RUN [ -z "$DEBIAN_PACKAGES" ] || { apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $DEBIAN_PACKAGES \

@@ -34,6 +34,9 @@ services:
 
   schema:
     extends: { file: services.yml, service: store-with-build }
+    build:
+      args:
+        DEBIAN_PACKAGES: default-jre-headless
     command: [schema, sync]
     environment: &settings
       CASSANDRA_HOSTS: cassandra-1,cassandra-2,cassandra-3
@@ -62,6 +65,19 @@ services:
     extends: { file: services.yml, service: backup }
     environment: *settings
     volumes: ["three-nodes-backups:/backups"]
+    depends_on:
+      schema: { condition: service_completed_successfully }
+
+  # It shares the network of the first node, whose JMX is open only on loopback. That network ends when the node
+  # stops, so this container then ends too, and its restart joins the new one.
+  repairs:
+    extends: *store
+    restart: unless-stopped
+    network_mode: service:cassandra-1
+    command: [machines, schedule-repairs, --end-without-database]
+    stop_signal: SIGINT
+    environment: *settings
+    healthcheck: { disable: true }
     depends_on:
       schema: { condition: service_completed_successfully }
 

@@ -44,3 +44,33 @@ spec:
       initial_heap_size: 2G
       max_heap_size: 2G
       additional-jvm-opts: [-Dcassandra.migration_delay_ms=1000, -Dcassandra.paxos_repair_retry_timeout_millis=1800000]
+---
+# The nodes' management API asks for no password, and can create a superuser. Nor do the nodes ask each other for one.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: store-cassandra
+spec:
+  podSelector:
+    matchLabels: { cassandra.datastax.com/cluster: store }
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { cassandra.datastax.com/cluster: store }
+    # CQL, which needs a password, for the pods of this namespace.
+    - from: [{ podSelector: {} }]
+      ports: [{ port: 9042 }]
+    # The management API, for the operator in this namespace or in its default one.
+    - from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: cass-operator }
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: cass-operator }
+          namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: cass-operator }
+      ports: [{ port: 8080 }]
+    # The nodes' metrics.
+    - from:
+        - namespaceSelector:
+            matchLabels: { store-manager/access: "true" }
+      ports: [{ port: 9000 }, { port: 9103 }]

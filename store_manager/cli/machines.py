@@ -12,7 +12,7 @@ import click
 from store_manager import logs
 from store_manager.cli import needing_packages
 from store_manager.database import connections
-from store_manager.errors import StoreError
+from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.compose import first_start, machine_folders
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.network import root_certificate as shop_roots
@@ -157,7 +157,8 @@ def repair(*, survivors: bool) -> None:
 
 
 @machines.command("schedule-repairs")
-def schedule_repairs() -> None:
+@click.option("--end-without-database", is_flag=True, help="End when no node responds, for a container's restart.")
+def schedule_repairs(*, end_without_database: bool) -> None:
     """Repair Paxos every hour and all data every five or six days, until stopped."""
     logs.configure("CRITICAL", "console")
     settings = load()
@@ -168,4 +169,7 @@ def schedule_repairs() -> None:
                     click.echo(f"The {kind} repair is complete.")
         except StoreError as error:
             click.echo(f"No repair now, next attempt in {REPAIR_CHECK_S} s: {error.message}", err=True)
+            if end_without_database and isinstance(error, DatabaseUnavailable):
+                time.sleep(REPAIR_CHECK_S)  # Docker can't restart it before the node's container runs again
+                raise SystemExit(1) from error
         time.sleep(REPAIR_CHECK_S)

@@ -44,6 +44,19 @@ def test_every_store_is_backed_up_into_a_volume_without_being_asked(file):
     assert [volume for volume in backup["volumes"] if volume.endswith(":/backups")]
 
 
+@pytest.mark.parametrize(
+    ("file", "node", "network"),
+    [("three-nodes.yml", "cassandra-1", "service:cassandra-1"), ("machine/compose.yml", "cassandra", "host")],
+)
+def test_three_nodes_are_repaired_from_an_image_with_java_on_the_loopback_of_a_node(file, node, network):
+    services = read_services(COMPOSE / file)
+    repairs = services["repairs"]
+    assert repairs["network_mode"] == services[node].get("network_mode", f"service:{node}") == network
+    assert "default-jre-headless" in services["schema"]["build"]["args"]["DEBIAN_PACKAGES"].split()
+    assert (repairs["command"][:2], repairs["restart"]) == (["machines", "schedule-repairs"], "unless-stopped")
+    assert CliRunner().invoke(main, [*repairs["command"], "--help"]).exit_code == 0
+
+
 def test_git_ignores_the_passwords_that_machines_create_writes_into_a_clone():
     machines = main.get_command(None, "machines")
     [folder] = [option.default for option in machines.commands["create"].params if option.name == "output"]

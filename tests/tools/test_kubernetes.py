@@ -3,14 +3,17 @@
 import os
 import subprocess
 import sys
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import MagicMock, Mock
 
 import click
 import pytest
 import yaml
+from click.testing import CliRunner
 
 from store_manager import __version__
-from store_manager.cli import main
+from store_manager.cli import cluster, main
 from store_manager.settings import SETTINGS
 
 ROOT = Path(__file__).parents[2]
@@ -25,6 +28,8 @@ DEPLOYMENT, SERVICE, *_ = read("base/store.yaml")
 SERVER_POD = DEPLOYMENT["spec"]["template"]["spec"]
 SCHEMA_POD = read("base/schema.yaml")[0]["spec"]["template"]["spec"]
 MAINTENANCE = read("maintenance/pod.yaml")[0]["spec"]["jobTemplate"]["spec"]["template"]
+REPAIR_POD = read("maintenance/repair-pod.yaml")[0]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+REPAIR = "repair -full --ignore-unreplicated-keyspaces"
 SCHEDULED_PODS = [job["spec"]["jobTemplate"]["spec"]["template"]["spec"] for job in read("maintenance/jobs.yaml")]
 
 
@@ -64,6 +69,59 @@ def test_the_service_has_a_label_for_monitors_and_selects_no_pod_of_a_job():
 def test_the_passwords_have_a_replica_on_each_node_from_the_first_start():
     nodes = read("cassandra.yaml")[0]["spec"]
     assert nodes["config"]["cassandra-yaml"]["default_keyspace_rf"] == nodes["size"] == 3
+
+
+def test_only_the_nodes_and_their_operator_reach_a_port_without_a_password():
+    datacenter, policy = read("cassandra.yaml")
+    nodes = {"matchLabels": {"cassandra.datastax.com/cluster": datacenter["spec"]["clusterName"]}}
+    operator = {"matchLabels": {"app.kubernetes.io/name": "cass-operator"}}
+
+    def list_callers(port):
+        rules = [rule for rule in policy["spec"]["ingress"] if "ports" not in rule or {"port": port} in rule["ports"]]
+        return [peer.get("podSelector") for rule in rules for peer in rule["from"]]
+
+    assert policy["spec"]["podSelector"] == nodes
+    assert (list_callers(7000), list_callers(7199)) == ([nodes], [nodes])
+    assert list_callers(8080) == [nodes, operator, operator]
+    assert list_callers(9042) == [nodes, {}]
+
+
+def expand(text, option):
+    """Return an argument as Kubernetes passes it on."""
+    return text.replace("$(OPTION)", option).replace("$$", "$")
+
+
+@pytest.mark.parametrize(
+    ("nodes", "option", "status", "repairs"),
+    [(3, "", 0, f"{REPAIR}\n"), (3, "--paxos-only", 0, f"{REPAIR} --paxos-only\n"), (4, "", 1, "")],
+)
+def test_a_repair_through_one_node_is_refused_unless_that_node_has_every_row(nodes, option, status, repairs):
+    ring = "--  Address\n" + "UN  10.0.0.1\n" * (nodes - 1) + "DN  10.0.0.2"
+    nodetool = f'nodetool() {{ if [ "$1" = status ]; then echo "{ring}"; else echo "$@"; fi; }}\n'
+    *_, shell, flags, script = REPAIR_POD["initContainers"][1]["args"]
+    command = [shell, flags, nodetool + expand(script, option)]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout) == (status, repairs)
+
+
+def test_each_repair_job_may_enter_the_first_node_and_records_the_kind_that_it_has_made(tmp_path, monkeypatch):
+    datacenter = read("cassandra.yaml")[0]
+    first_node = f"{datacenter['spec']['clusterName']}-{datacenter['metadata']['name']}-default-sts-0"
+    _, role, _, *jobs = read("maintenance/repairs.yaml")
+    (begin, repair), [record] = REPAIR_POD["initContainers"], REPAIR_POD["containers"]
+    assert [repair["args"][1:2]] * 2 == [rule["resourceNames"] for rule in role["rules"]] == [[first_node]] * 2
+
+    monkeypatch.setattr(cluster, "_connected", lambda: nullcontext((MagicMock(), None)))
+    monkeypatch.setattr(cluster.repairs, "record", recorded := Mock())
+    kinds = {}
+    for job in jobs:
+        pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+        of_nodetool, of_store = (pod[kind][0]["env"][0]["value"] for kind in ("initContainers", "containers"))
+        script = f"{begin['command'][-1]}; echo {expand(record['command'][-1], of_store)}"
+        words = subprocess.check_output(["sh", "-ec", script.replace("/tmp/", "./")], cwd=tmp_path, text=True).split()
+        assert CliRunner().invoke(main, words[1:]).exit_code == 0
+        kinds[of_nodetool] = recorded.call_args.args[0]
+    assert kinds == {"": ("full", "paxos"), "--paxos-only": ("paxos",)}
 
 
 def test_the_component_keeps_as_many_backups_as_the_setting_does_by_default():

@@ -1,7 +1,7 @@
-# Scheduled backups and audits, and a restore on request: docs/how-to/kubernetes.md has the steps.
+# Scheduled backups, audits and repairs, and a restore on request: docs/how-to/kubernetes.md has the steps.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-resources: [jobs.yaml]
+resources: [jobs.yaml, repairs.yaml]
 # The store's own ConfigMap overrides this default.
 configMapGenerator:
   - name: store-manager-backup-defaults
@@ -9,3 +9,5 @@ configMapGenerator:
 patches:
   - path: pod.yaml
     target: { kind: CronJob, labelSelector: app.kubernetes.io/name=store-manager-maintenance }
+  - path: repair-pod.yaml
+    target: { kind: CronJob, labelSelector: store-manager/repairs=true }

@@ -16,9 +16,9 @@ from cryptography import x509
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from store_manager.cli import main
+from store_manager.cli import machines, main
 from store_manager.database import connections
-from store_manager.errors import SettingError
+from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import authorities, presence, root_certificate
@@ -26,6 +26,7 @@ from store_manager.hosting.network.addresses import parse_host
 from store_manager.hosting.node.nodes import initial_nodes
 from store_manager.hosting.setup import invitations
 from store_manager.maintenance.cluster import repair_schedule
+from store_manager.maintenance.cluster.errors import ManagementError
 from store_manager.services.system.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
 
@@ -202,6 +203,16 @@ def test_a_repair_leaves_out_a_dead_node_only_on_request(monkeypatch, option, ki
     monkeypatch.setattr(repair_schedule, "repair_survivors", repairs.repair_survivors)
     run(f"repair {option}")
     assert [name for name, *_ in repairs.mock_calls] == [kind]
+
+
+@pytest.mark.parametrize(("option", "attempts"), [("--end-without-database", 3), ("", 4)])
+def test_the_schedule_of_repairs_ends_only_on_request_and_only_without_a_database(monkeypatch, option, attempts):
+    outcomes = [FULL, ManagementError("A node is down."), DatabaseUnavailable("No node responds."), KeyboardInterrupt]
+    monkeypatch.setattr(machines, "REPAIR_CHECK_S", 0)
+    monkeypatch.setattr(connections, "connect", Mock())
+    monkeypatch.setattr(repair_schedule, "repair_if_due", repair := Mock(side_effect=outcomes))
+    CliRunner().invoke(main, ["machines", "schedule-repairs", *option.split()])
+    assert repair.call_count == attempts
 
 
 @pytest.mark.parametrize(("option", "replaced"), [("", None), ("--replace 2", 2)])
