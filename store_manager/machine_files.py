@@ -355,6 +355,8 @@ BACKUPS_BEFORE_UPGRADE = Folder(HOME, "before-upgrade", reset=Reset.NEVER)
 BACKUPS = Folder(HOME, "backups", reset=Reset.NEVER)
 DEFAULT_BACKUPS = Folder(BACKUPS, "{}", reset=Reset.NEVER)
 """The backups of `run` without BACKUP_TO, by the name of the shop's folder, or else by the keyspace."""
+SET_ASIDE_BACKUPS = Folder(BACKUPS, "{}.until-{}", reset=Reset.NEVER)
+"""Such a folder of a store that has made way for a new one, by its name and the time."""
 ENDING_LISTS = Folder(HOME, "erased", reset=Reset.NEVER)
 """This machine's copy of the list of erased customers and voided cards (`maintenance/backups/ending_lists.py`)."""
 DATED_COPY = Folder(HOME, "copy-{}", reset=Reset.NEVER)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from contextlib import closing, suppress
 from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 import click
@@ -14,16 +15,18 @@ import click
 from store_manager import clocks, machine_files
 from store_manager.database import connections
 from store_manager.errors import StoreError
-from store_manager.hosting.run import local_nodes
+from store_manager.hosting.run import data_copies, local_nodes
 from store_manager.maintenance.backups import dated_backups, disk_marker, storages
 from store_manager.services.system import backup_records
 from store_manager.settings import trials
-from store_manager.utils import journald
+from store_manager.utils import clock_records, journald
 
 if TYPE_CHECKING:
     from pathlib import Path
 
     from store_manager.settings import Settings
+
+TIME_IN_NAME = "%Y%m%dT%H%M%S.%f"
 
 
 def find_folder(settings: Settings, nodes: int) -> Path:
@@ -57,13 +60,34 @@ def prepare(settings: Settings, nodes: int) -> None:
         return
     try:
         if _has_backups_of_earlier_store(folder, settings):
-            aside = folder.rename(folder.with_name(f"{folder.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
-            click.echo(f"The backups of the store that was here before are now in {aside}.", err=True)
+            _set_aside(folder, settings)
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         # Without the mark, a machine would take the backups of its partners for a sign that a disk is missing.
         disk_marker.put_mark(storages.Folder(folder))
     except (OSError, StoreError) as error:
         journald.say(f"The backups' folder {folder} can't be prepared: {error}")
+
+
+def _set_aside(folder: Path, settings: Settings) -> None:
+    name = machine_files.SET_ASIDE_BACKUPS.named(folder.name, clocks.system_time().strftime(TIME_IN_NAME)).name
+    aside = folder.rename(folder.with_name(name))
+    click.echo(
+        f"The backups of the store that was here before are now in {aside}. "
+        f"They are deleted in {_find_time_kept(settings).days} days, unless you move that folder.",
+        err=True,
+    )
+
+
+def _find_time_kept(settings: Settings) -> timedelta:
+    return max(timedelta(days=settings.backup_keep), data_copies.KEPT_FOR)
+
+
+def remove_expired(settings: Settings) -> None:
+    """Delete old folders that were set aside, because they keep erased customers. A suspected clock error keeps all."""
+    oldest = (clocks.system_time() - _find_time_kept(settings)).strftime(TIME_IN_NAME)
+    for folder in machine_files.SET_ASIDE_BACKUPS.named("*", "????????T??????.??????").list_matches():
+        if folder.name[-len(oldest) :] < oldest and not clock_records.find_suspected_error():
+            machine_files.SET_ASIDE_BACKUPS.at(folder).delete()
 
 
 def _has_backups_of_earlier_store(folder: Path, settings: Settings) -> bool:

@@ -13,7 +13,7 @@ import click
 from store_manager import clocks, machine_files
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, StoreError
-from store_manager.hosting.run import data_copies
+from store_manager.hosting.run import data_copies, default_backups
 from store_manager.hosting.system import backup_identity
 from store_manager.maintenance.backups import dated_backups, disk_marker, generations, marks, saving
 from store_manager.maintenance.backups.dated_backups import Retention
@@ -140,6 +140,7 @@ def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: thre
                     failures = 0
                     if not alarms.list_open(settings):
                         data_copies.remove_expired()
+                        default_backups.remove_expired(settings)
                         remove_expired_before_upgrades(settings.cassandra_keyspace)
         except Exception as error:  # noqa: BLE001 - whatever failed, the next backup must be tried
             _tell_failure(trouble, error)

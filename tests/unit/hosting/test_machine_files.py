@@ -49,6 +49,7 @@ RELEASED_PATHS = {
     "BACKUPS_BEFORE_UPGRADE": ".lab/before-upgrade",
     "BACKUPS": ".lab/backups",
     "DEFAULT_BACKUPS": ".lab/backups/{}",
+    "SET_ASIDE_BACKUPS": ".lab/backups/{}.until-{}",
     "ENDING_LISTS": ".lab/erased",
     "DATED_COPY": ".lab/copy-{}",
     "SET_ASIDE_SHOP": ".lab/store-{}.until-{}",
