@@ -15,11 +15,10 @@ from store_manager.database import connections, patience
 from store_manager.errors import DatabaseUnavailable, StoreError
 from store_manager.hosting.run import default_backups
 from store_manager.hosting.system import backup_identity, key_handover, node_management, restore_sheet
-from store_manager.maintenance.backups import disk_marker, encryption, saving, storages
+from store_manager.maintenance.backups import disk_marker, encryption, key_confirmations, saving, storages
 from store_manager.maintenance.backups.dated_backups import Retention
 from store_manager.maintenance.backups.schedules import CHECK_EVERY_S, Schedule
 from store_manager.maintenance.backups.targets import Target
-from store_manager.services.system import backup_keys
 from store_manager.settings import Settings, load, trials
 from store_manager.utils import signals
 from store_manager.utils.progress import showing_rows
@@ -128,7 +127,7 @@ def backup_key(file: Path | None, *, is_copy: bool) -> None:
         public_key = _take_copy(settings, file) if is_copy else key_handover.hand_over(settings)
         if public_key is None:
             raise click.ClickException("No copy was confirmed. When you have one, add --confirm to this command.")
-        backup_keys.confirm(public_key)
+        key_confirmations.confirm(public_key)
     key_handover.finish()
 
 

@@ -15,7 +15,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.hosting.run import resumed_data
 from store_manager.hosting.upgrade import self_rollback
 from store_manager.http.contexts import EXTENSION
-from store_manager.maintenance.backups import ending_lists, saving, snapshots, storages
+from store_manager.maintenance.backups import ending_lists, key_confirmations, saving, snapshots, storages
 from store_manager.models import MODELS
 from store_manager.services.access import keys
 from store_manager.services.shop import presets, shop
@@ -24,6 +24,7 @@ from store_manager.services.till_records import seals
 from tests.support import backups
 from tests.support.database import keyspaces
 from tests.support.formats.old_servers import as_application, environment_of, previous_release
+from tests.support.increments import PUBLIC
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.staff import PIN, Team, new_browser
 from tests.support.shop.tills import TillClient
@@ -127,6 +128,7 @@ class Story:
             f"/webhooks/{self.webhook_id}",
         ):
             office.request("DELETE", path)
+        key_confirmations.confirm(PUBLIC)
         office.request("PATCH", f"/staff/{self.colleague_id}", {"pin": "1470"})
         assert self.team.owner.post("/session/recovery-code", json={"pin": PIN}).status_code == 201
 

@@ -23,18 +23,17 @@ from store_manager.errors import StoreError
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.run import data_copies, default_backups, local_nodes
 from store_manager.hosting.setup import launcher
-from store_manager.hosting.system import version_switch
+from store_manager.hosting.system import env_edits, version_switch
 from store_manager.hosting.system.version_switch import BEFORE, COMMIT_BEFORE, NEXT, NEXT_COMMIT, VENV
 from store_manager.hosting.upgrade import self_upgrade
 from store_manager.hosting.upgrade.self_upgrade import CHECK_TIMEOUT_S, MANUAL, git
 from store_manager.maintenance.backups import ending_lists, lost_work, saving, storages
+from store_manager.maintenance.backups.key_confirmations import Confirmation
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import datetime
-
-    from store_manager.services.privacy.endings import Ending
 
 STEP = Path("store_manager/hosting/upgrade/former_step.py")
 STEP_IN_1_5 = Path(__file__).with_name("step_in_1_5.py")
@@ -145,22 +144,41 @@ def _name_losses(settings: Settings, nodes: int, since: datetime) -> None:
         click.echo("The tills bring back their last three days. All other work since then is lost.")
 
 
-def _gather_endings(settings: Settings, nodes: int) -> frozenset[Ending]:
+def _gather_endings(settings: Settings, nodes: int) -> frozenset[ending_lists.Entry]:
     """Return the erasures and voids of all lists, and those of the present data if they can be read."""
     found = ending_lists.read(default_backups.with_default(settings, nodes))
     for problem in found.problems:
         click.echo(f"Warning: {problem}")
     try:
         with _reading(settings, nodes):
-            return found.endings | ending_lists.read_store()
+            known = ending_lists.read_store()
     except StoreError as error:
         click.echo(f"Warning: the present data can't be read, so only the lists of erasures count: {error.message}")
+        if _is_former_1_5() and any(isinstance(entry, Confirmation) for entry in found.endings):
+            click.echo(
+                "Version 1.5.0 encrypts only for BACKUP_PUBLIC_KEYS. Put your backups' public key there, in .env."
+            )
         return found.endings
+    _pass_key_to_1_5(known)
+    return found.endings | known
+
+
+def _is_former_1_5() -> bool:
+    return not (NEXT / STEP).exists()
+
+
+def _pass_key_to_1_5(known: frozenset[ending_lists.Entry]) -> None:
+    """Put the present data's confirmed key into `.env`, because version 1.5.0 looks for keys only there."""
+    key = next((entry.public_key for entry in known if isinstance(entry, Confirmation)), None)
+    present = load().backup_public_keys
+    if _is_former_1_5() and key and key not in present:
+        env_edits.update(machine_files.ENV_FILE.path, {"BACKUP_PUBLIC_KEYS": ",".join((*present, key))})
+        click.echo("The backups' confirmed key is now in BACKUP_PUBLIC_KEYS, in .env.")
 
 
 def _make_safe(trial: Path, request: dict[str, object], timeout_s: float) -> None:
     """Let the former version run the step of every way back on the copy. Raises ClickException."""
-    script = NEXT / STEP if (NEXT / STEP).exists() else STEP_IN_1_5
+    script = STEP_IN_1_5 if _is_former_1_5() else NEXT / STEP
     command = [str((NEXT / VENV).absolute() / "bin/python"), "-P", str(script), json.dumps(request)]
     environment = self_upgrade.point_at_copy(trial) | {"PYTHONPATH": str(NEXT.absolute())}
     if subprocess.call(command, env=environment, close_fds=False, timeout=timeout_s):  # noqa: S603

@@ -1,5 +1,7 @@
 """The plain list of erased customers and ended codes of gift cards that lies beside the backups. It has only ids.
 
+It also has the backups' confirmed public keys, because each confirmation ends the use of an earlier key, or of none.
+
 Invariant: the list of a place only grows. It is all files `erased-DIGEST.txt` together. A writer adds a file with all
 that it has read and all that it knows, and only then deletes the files that it has read. No file is ever changed, so
 several machines can write at once, and a store that knows less takes nothing away. A damaged file is never deleted.
@@ -20,10 +22,11 @@ from typing import TYPE_CHECKING
 from store_manager import machine_files
 from store_manager.dao.caches import StoreCache
 from store_manager.errors import StoreError
-from store_manager.maintenance.backups import disk_marker, storages
+from store_manager.maintenance.backups import disk_marker, key_confirmations, storages
 from store_manager.maintenance.backups.errors import StorageFailed
+from store_manager.maintenance.backups.key_confirmations import Adoption, Confirmation
 from store_manager.services.privacy import endings, erasures
-from store_manager.services.privacy.endings import ErasedCustomer, ReplacedCode, VoidedCard
+from store_manager.services.privacy.endings import Ending, ErasedCustomer, ReplacedCode, VoidedCard
 from store_manager.services.shop import shop
 from store_manager.services.system import ending_signal
 from store_manager.settings import trials
@@ -31,8 +34,9 @@ from store_manager.settings import trials
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from store_manager.services.privacy.endings import Ending
     from store_manager.settings import Settings
+
+type Entry = Ending | Confirmation
 
 MAX_LISTINGS = 5
 """How often a reader begins again, because a writer has replaced a file since it was listed."""
@@ -51,7 +55,7 @@ _NAME = re.compile(r"erased-[0-9a-f]{16}\.txt")
 class _List:
     """What a place has. The `intact` files can be replaced by one that has all `endings`."""
 
-    endings: set[Ending] = field(default_factory=set)
+    endings: set[Entry] = field(default_factory=set)
     intact: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
@@ -60,7 +64,7 @@ class _List:
 class Found:
     """The endings of all lists, the places that have a list, and a sentence for each thing that can't be read."""
 
-    endings: frozenset[Ending] = frozenset()
+    endings: frozenset[Entry] = frozenset()
     places: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
@@ -74,6 +78,7 @@ class Applied:
     unsettled: list[str]
     without_code: list[str] = field(default_factory=list)
     """The gift cards whose replaced code has ended again."""
+    key: Adoption = field(default_factory=Adoption)
 
 
 # The files
@@ -114,7 +119,7 @@ def _read_file(storage: storages.Storage, name: str, found: _List) -> None:
     for line in content.decode(errors="replace").splitlines():
         try:
             if line.strip() and not line.startswith("#"):
-                found.endings.add(endings.parse(line))
+                found.endings.add(_parse(line))
         except ValueError:  # also a kind of ending that only a later release knows
             is_intact = False
     if is_intact:
@@ -123,12 +128,17 @@ def _read_file(storage: storages.Storage, name: str, found: _List) -> None:
         found.problems.append(f"{storage.address_of(name)} is damaged, so only its readable lines count")
 
 
-def write(storage: storages.Storage, known: Iterable[Ending]) -> None:
+def _parse(line: str) -> Entry:
+    return Confirmation.parse(line) if line.startswith(key_confirmations.WORD) else endings.parse(line)
+
+
+def write(storage: storages.Storage, known: Iterable[Entry]) -> None:
     """Add endings to the list of a place. Without any, it is not touched. Raises `StoreError`. Idempotent."""
     if not (known := set(known)):
         return
     present = _read_list(storage)
-    content = (_HEADING + endings.write_lines(known | present.endings)).encode()
+    lines = sorted(f"{entry}\n" for entry in known | present.endings)
+    content = (_HEADING + "".join(lines)).encode()
     name = _name_of(content)
     if name not in present.intact:
         storage.put(name, io.BytesIO(content))
@@ -139,20 +149,21 @@ def write(storage: storages.Storage, known: Iterable[Ending]) -> None:
 
 # Keeping the lists up to date
 
-_scanned = StoreCache[tuple[str, frozenset["Ending"]] | None](lambda: None)
+_scanned = StoreCache[tuple[str, frozenset[Entry]] | None](lambda: None)
 """The signal before this process's last scan, and what that scan has found."""
 
 
-def read_store(*, may_be_remembered: bool = False) -> frozenset[Ending]:
+def read_store(*, may_be_remembered: bool = False) -> frozenset[Entry]:
     """Return the endings of the connected store. What is remembered lacks those that an older server has made since."""
     signal, last = ending_signal.read(), _scanned.value
     if not (may_be_remembered and last and last[0] == signal):
-        last = _scanned.value = signal, endings.read_all()
+        key = key_confirmations.find_own()
+        last = _scanned.value = signal, endings.read_all() | ({key} if key else set())
     return last[1]
 
 
 def update(
-    settings: Settings, known: frozenset[Ending] | None = None, storage: storages.Storage | None = None
+    settings: Settings, known: frozenset[Entry] | None = None, storage: storages.Storage | None = None
 ) -> list[str]:
     """Add endings to the lists of this machine and of a storage: by default the connected store's, and BACKUP_TO.
 
@@ -170,14 +181,14 @@ def update(
     return problems
 
 
-def _write_to_machine(settings: Settings, known: frozenset[Ending]) -> None:
+def _write_to_machine(settings: Settings, known: frozenset[Entry]) -> None:
     """Keep a managed shop's own copy, for a restore from a disk that was not connected at the time of an ending."""
     if settings.store_address:
         machine_files.ENDING_LISTS.path.mkdir(parents=True, exist_ok=True)
         write(storages.Folder(machine_files.ENDING_LISTS.path), known)
 
 
-def _write_to_backups(settings: Settings, known: frozenset[Ending], storage: storages.Storage | None) -> None:
+def _write_to_backups(settings: Settings, known: frozenset[Entry], storage: storages.Storage | None) -> None:
     if storage is None and settings.backup_to:
         storage = storages.open_storage(settings.backup_to, settings)
     managed_folder = Path(settings.backup_to).expanduser() if settings.store_address else None
@@ -230,14 +241,15 @@ def read(settings: Settings, addresses: Iterable[str] = ()) -> Found:
 
 def apply(found: Found) -> Applied:
     """End again what the connected store has brought back. No server may run. Idempotent."""
-    lacking = endings.repeat(found.endings)
+    key = key_confirmations.adopt_latest([entry for entry in found.endings if isinstance(entry, Confirmation)])
+    lacking = endings.repeat(entry for entry in found.endings if not isinstance(entry, Confirmation))
     if lacking and not shop.read().tills:  # otherwise, the tills' records come first
         endings.settle()
     erased = [ending.user_id for ending in lacking if isinstance(ending, ErasedCustomer)]
     unsettled = sorted(str(user_id) for user_id in erased if not erasures.preview(user_id).is_possible)
     voided = {ending.card_id for ending in lacking if isinstance(ending, VoidedCard)}
     with_ended_code = {ending.card_id for ending in lacking if isinstance(ending, ReplacedCode)}
-    return Applied(len(erased), len(voided), unsettled, sorted(map(str, with_ended_code - voided)))
+    return Applied(len(erased), len(voided), unsettled, sorted(map(str, with_ended_code - voided)), key)
 
 
 def describe(found: Found, applied: Applied) -> list[str]:
@@ -262,5 +274,12 @@ def describe(found: Found, applied: Applied) -> list[str]:
         lines.append(
             "These gift cards have got a new code since the backup, so their old one has ended. Unless the tills' "
             f"records bring the new one back, replace it again: {', '.join(applied.without_code)}"
+        )
+    if taken := applied.key.taken:
+        lines.append(f"Backups are encrypted for {taken.public_key}, as confirmed on {taken.at:%Y-%m-%d}")
+    if refused := applied.key.refused:
+        lines.append(
+            f"Warning: the list has the later key {refused.public_key}, which is not used, because these data can't "
+            "verify it. Confirm your copy of your own key: `store-manager backup-key --confirm`"
         )
     return lines

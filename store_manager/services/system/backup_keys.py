@@ -26,13 +26,8 @@ OFF_MACHINE = "backups_off_machine"
 ENCRYPTED, UNENCRYPTED = "encrypted", "unencrypted"
 
 
-def confirm(public_key: str) -> None:
-    """Encrypt all later backups for this key, in place of the one that was confirmed here before."""
-    metadata_rows.record(PUBLIC_KEY, public_key)
-
-
 def find_confirmed() -> str | None:
-    """Return the public key that `confirm` has recorded, or None."""
+    """Return the public key that `store-manager backup-key` has confirmed, or None."""
     return metadata_rows.find(PUBLIC_KEY)
 
 

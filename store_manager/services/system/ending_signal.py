@@ -1,4 +1,4 @@
-"""Tells the process that makes the backups that a customer was erased or the code of a gift card has ended."""
+"""Tells the process that makes the backups of an erased customer, an ended code of a gift card, or a confirmed key."""
 
 from __future__ import annotations
 

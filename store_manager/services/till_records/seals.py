@@ -24,10 +24,14 @@ NONCE_BYTES = 12
 _cipher = StoreCache[AESGCM | None](lambda: None)
 
 
+def read_secret() -> str:
+    """Read the key as hexadecimal text, or create it if the store has none."""
+    return metadata_rows.find(KEY) or metadata_rows.record_once(KEY, secrets.token_hex(32))
+
+
 def read_key() -> AESGCM:
     """Read the key, or create it if the store has none, and remember it."""
-    key = metadata_rows.find(KEY) or metadata_rows.record_once(KEY, secrets.token_hex(32))
-    cipher = _cipher.value = AESGCM(bytes.fromhex(key))
+    cipher = _cipher.value = AESGCM(bytes.fromhex(read_secret()))
     return cipher
 
 

@@ -17,7 +17,7 @@ from store_manager.database import connections
 from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.hosting.run import default_backups, scheduled_backups
 from store_manager.hosting.system import restore_sheet
-from store_manager.maintenance.backups import encryption, fetching, files, saving
+from store_manager.maintenance.backups import encryption, fetching, files, key_confirmations, saving
 from store_manager.maintenance.backups.targets import Target
 from store_manager.services.system import alarms, backup_keys, backup_records
 from store_manager.settings import Settings
@@ -25,6 +25,7 @@ from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.plugins.skips import needs_linux
 from tests.support.servers import s3_mock
 from tests.support.shop import shops
+from tests.support.waiting import until
 
 pytestmark = needs_linux
 
@@ -39,7 +40,8 @@ def _store_without_backups(database, settings, tmp_path, monkeypatch):
     monkeypatch.setattr(commands, "load", lambda: settings)
     monkeypatch.setattr(commands.logs, "configure", Mock())
     shops.new_product()
-    for name in (backup_keys.PUBLIC_KEY, backup_keys.OFF_MACHINE, backup_records.LAST_BACKUP):
+    confirmed = backup_keys.PUBLIC_KEY, key_confirmations.CONFIRMATION
+    for name in (*confirmed, backup_keys.OFF_MACHINE, backup_records.LAST_BACKUP):
         metadata_rows.record(name, "")
 
 
@@ -140,3 +142,23 @@ def test_a_store_keeps_its_default_folder_and_a_new_one_sets_that_aside(database
 
     assert [path.name for path in machine_files.BACKUPS.path.glob("store-1.until-*/*.backup")] == [first.name]
     assert save(database, scheduled_backups.find_target(own)).parent == first.parent
+
+
+@pytest.mark.parametrize(("backup_keep", "ages_kept"), [(7, [29]), (60, [29, 31])])
+def test_a_scheduled_backup_deletes_the_folders_that_were_set_aside_long_ago(settings, backup_keep, ages_kept):
+    own = default_backups.with_default(replace(settings, backup_keep=backup_keep), 1)
+    default_backups.prepare(own, 1)
+    folders = {}
+    for days in (29, 31, 61):
+        moment = (clocks.system_time() - timedelta(days)).strftime(default_backups.TIME_IN_NAME)
+        folders[days] = machine_files.SET_ASIDE_BACKUPS.named("store-1", moment).path
+    renamed = machine_files.SET_ASIDE_BACKUPS.named("store-1", "2020 for the accountant").path
+    for folder in (*folders.values(), renamed):
+        folder.mkdir()
+        (folder / "shop.backup").touch()
+
+    with scheduled_backups.scheduled(Mock(shares_backups=lambda: False), own, scheduled_backups.find_target(own)):
+        until(lambda: not folders[61].exists(), "the oldest folder is deleted")
+
+    assert [days for days, folder in folders.items() if folder.exists()] == ages_kept
+    assert renamed.exists()

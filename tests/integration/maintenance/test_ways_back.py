@@ -20,10 +20,11 @@ from store_manager.maintenance.backups import lost_work, snapshots
 from store_manager.maintenance.backups.errors import RestoreRefused
 from store_manager.schema import syncs
 from store_manager.services.access import staff
-from store_manager.services.system import backup_records
+from store_manager.services.system import backup_keys, backup_records
 from store_manager.services.till_records import uploads
 from tests.support import backups, ways_back
 from tests.support.database import keyspaces
+from tests.support.increments import PUBLIC
 from tests.support.shop.staff import OTHER_PIN, PIN, new_browser, sign_in
 from tests.support.ways_back import ADA, BEA, TILL, Story
 
@@ -38,6 +39,7 @@ employee              yes      yes       yes       yes              6           
 pin                   yes      yes       yes       yes              2             1              yes
 recovery_code         yes      yes       yes       yes              2             1              yes
 webhook               yes      yes       yes       yes              3             3              4
+unencrypted_backups   yes      yes       10        yes              3             3              3
 voided_card           yes      yes       yes       yes              yes           yes            yes
 later_voided_card     yes      yes       yes       yes              yes           yes            yes
 replaced_card_code    yes      yes       yes       yes              yes           yes            4
@@ -60,6 +62,7 @@ NOTES = {
     "7": "tests/browser/test_till_locked.py::test_the_first_refusal_locks_the_till_of_a_removed_manager",
     "8": "tests/browser/test_till_forgets.py::test_a_till_that_was_offline_forgets_an_erased_customer_everywhere",
     "9": "The till's own copy is no part of the store's data. The row `later_customer` shows that it can't get in.",
+    "10": "tests/integration/maintenance/test_key_confirmations.py::test_a_rollback_to_version_1_5_puts_the_key",
 }
 
 ROOT = Path(__file__).parents[3]
@@ -112,6 +115,9 @@ class OfOlderData:
 
     def webhook(self):
         assert self.office.get(f"/webhooks/{self.story.webhook_id}")["state"] == "PAUSED_BY_RESTORE"
+
+    def unencrypted_backups(self):
+        assert backup_keys.find_confirmed() == PUBLIC
 
     def voided_card(self):
         self._refuses_code(self.story.card)

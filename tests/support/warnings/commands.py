@@ -58,6 +58,7 @@ from store_manager.maintenance.backups import (
     disk_marker,
     ending_lists,
     generations,
+    key_confirmations,
     last_replica,
     saving,
     snapshots,
@@ -478,6 +479,15 @@ def a_rescue_while_a_partner_responds(monkeypatch):
 def a_list_that_a_restore_can_t_read():
     found = ending_lists.Found(places=["DIR"], problems=["Planted"])
     return ending_lists.describe(found, ending_lists.Applied(0, 0, []))
+
+
+@produces(
+    "Warning: the list has the later key age1planted, which is not used, because these data can't verify it. "
+    "Confirm your copy of your own key: `store-manager backup-key --confirm`"
+)
+def a_listed_key_that_older_data_can_t_verify():
+    adoption = key_confirmations.Adoption(refused=key_confirmations.Confirmation(clocks.now(), "age1planted"))
+    return ending_lists.describe(ending_lists.Found(places=["DIR"]), ending_lists.Applied(0, 0, [], key=adoption))
 
 
 @produces("Warning: Planted", relayed_by=restore_command.begin.callback)

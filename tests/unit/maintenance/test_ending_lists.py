@@ -7,7 +7,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager import machine_files
-from store_manager.maintenance.backups import disk_marker, ending_lists
+from store_manager.maintenance.backups import disk_marker, ending_lists, key_confirmations
 from store_manager.maintenance.backups.ending_lists import Applied
 from store_manager.maintenance.backups.errors import StorageFailed
 from store_manager.maintenance.backups.storages import Folder
@@ -106,6 +106,7 @@ def test_without_its_disk_a_shop_keeps_the_list_on_its_machine_and_leaves_the_mo
 def test_a_keeper_scans_once_for_each_signal_and_writes_as_soon_as_the_place_is_back(plain, disk, monkeypatch):
     scans = [frozenset({ADA}), frozenset({ADA, BO})]
     monkeypatch.setattr(endings, "read_all", lambda: scans.pop(0))
+    monkeypatch.setattr(key_confirmations, "find_own", lambda: None)
     monkeypatch.setattr(ending_lists, "RETRY_S", 0)
     keeper = ending_lists.Keeper()
 
