@@ -15,6 +15,7 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import chunks
+from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InvoiceExists, KeyReused, field_error
 from store_manager.models.gift_cards import CustomerAccount
@@ -27,7 +28,7 @@ from store_manager.services.shop import locations, shop
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Iterable, Iterator, Sequence
     from datetime import date, tzinfo
     from decimal import Decimal
     from uuid import UUID
@@ -286,19 +287,28 @@ def select_uninvoiced(
 ) -> Iterator[UninvoicedSale]:
     """Yield those of these sales on an account that the caller can invoice. `charges` are the account's, by order."""
     for portion in chunks.split(order_ids, _PORTION):
-        for order in _read_without_invoice(portion):
-            sale = _describe(order, user_id, charges[order.head.order_id], timezone)
-            if sale and locations.is_allowed(sale.location):
-                yield sale
+        yield from describe_sales(read_without_invoice(portion), user_id, charges, timezone)
+
+
+def describe_sales(
+    orders: Iterable[Order], user_id: UUID, charges: dict[UUID, list[open_items.Item]], timezone: tzinfo
+) -> Iterator[UninvoicedSale]:
+    """Do what `select_uninvoiced` does, for the orders of `read_without_invoice`."""
+    for order in orders:
+        sale = _describe(order, user_id, charges[order.head.order_id], timezone)
+        if sale and locations.is_allowed(sale.location):
+            yield sale
 
 
 def _position_of(charge: open_items.Item) -> str:
     return f"{charge.source.at.isoformat(timespec='milliseconds')}Z/{charge.source.order_id}"
 
 
-def _read_without_invoice(order_ids: Sequence[UUID]) -> list[Order]:
+def read_without_invoice(order_ids: Sequence[UUID]) -> list[Order]:
     """Return those of these orders that have no standing document. A credit note never stands without its invoice."""
-    wanted = [order_id for order_id, marks in parallel.read_each(invoices.standing, order_ids) if not marks]
+    pinned = {pin.order_id for pin in invoice_rows.list_pins_of_orders(order_ids)}
+    invoiced = {order_id for order_id, marks in parallel.read_each(invoices.standing, pinned) if marks}
+    wanted = [order_id for order_id in order_ids if order_id not in invoiced]
     orders = order_rows.find_many(wanted)
     return [orders[order_id] for order_id in wanted if order_id in orders]
 
