@@ -317,6 +317,21 @@ class Consignment:
     @cached_property
     def lines(self) -> dict[UUID, Line]:
         """The lines by product, in their order."""
+        return {product_id: self._sum_line(row) for product_id, row in self._line_rows.items()}
+
+    def find_line(self, product_id: UUID) -> Line | None:
+        """Return the line of a product, or None. It sums no other line."""
+        row = self._line_rows.get(product_id)
+        return None if row is None else self._sum_line(row)
+
+    @cached_property
+    def _line_rows(self) -> dict[UUID, ConsignmentRow]:
+        rows = (row.replace(quantity=0, value=ZERO) if row.step else row for row in self.rows if row.sku)
+        return {row.product_id: row for row in rows}
+
+    @cached_property
+    def _items(self) -> dict[tuple[UUID, str], list[ConsignmentRow]]:
+        """The amended items by product and action."""
         items: dict[tuple[UUID, str], list[ConsignmentRow]] = {}
         is_lost = False
         for step in self.steps:
@@ -326,8 +341,7 @@ class Consignment:
                 for item in step.items:
                     items.setdefault((item.product_id, name), []).append(self.amend(item))
             is_lost |= action == StepAction.CLOSING
-        rows = (row.replace(quantity=0, value=ZERO) if row.step else row for row in self.rows if row.sku)
-        return {row.product_id: self._sum_line(row, items) for row in rows}
+        return items
 
     @property
     def reopenings(self) -> list[ConsignmentRow]:
@@ -375,7 +389,9 @@ class Consignment:
         new = {(row.step, row.line): row for row in changed}
         return Consignment(tuple(new.get((row.step, row.line), row) for row in self.rows))
 
-    def _sum_line(self, row: ConsignmentRow, items: dict[tuple[UUID, str], list[ConsignmentRow]]) -> Line:
+    def _sum_line(self, row: ConsignmentRow) -> Line:
+        items = self._items
+
         def total(*actions: str) -> Goods:
             return sum_goods(item for action in actions for item in items.get((row.product_id, action), ()))
 

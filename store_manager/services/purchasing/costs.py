@@ -14,7 +14,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import datetime
     from decimal import Decimal
-    from uuid import UUID
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
@@ -42,40 +41,41 @@ class UsualCosts:
         """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the average cost."""
         cost: Decimal | None = product.purchase_cost if self.is_own(product) else None
         if cost is None:
-            cost = self._last_paid.get((product.product_id, product.price_per), product.cost)
+            cost = self._find_last_paid(product)
+        if cost is None:
+            cost = product.cost
         if cost is None:
             cost = shown_values.find_costs([product.product_id])[product.product_id].per(product.price_per) or None
         return cost
 
-    @cached_property
-    def _last_paid(self) -> dict[tuple[UUID, int], Decimal]:
-        """The unit cost of the latest arrival from this supplier, by product and `price_per`."""
-        if not self._supplier:
-            return {}
-        orders = queries.list_latest_orders(self._supplier.supplier_id, LATEST_ORDERS)
-        prices = [price for order in orders for price in _list_paid_prices(order)]
+    def _find_last_paid(self, product: Product) -> Decimal | None:
+        """Return the unit cost of the product's latest arrival from this supplier."""
+        prices = [price for order in self._orders for price in _list_paid_prices(order, product)]
         prices.sort(key=attrgetter("arrived_at"))
-        latest = {(price.product_id, price.price_per): price.unit_cost for price in prices}
-        return {key: _limit_places(unit_cost) for key, unit_cost in latest.items()}
+        return _limit_places(prices[-1].unit_cost) if prices else None
+
+    @cached_property
+    def _orders(self) -> list[Consignment]:
+        return queries.list_latest_orders(self._supplier.supplier_id, LATEST_ORDERS) if self._supplier else []
 
 
 class _PaidPrice(NamedTuple):
     arrived_at: datetime
-    product_id: UUID
-    price_per: int
     unit_cost: Decimal
 
 
-def _list_paid_prices(order: Consignment) -> Iterator[_PaidPrice]:
-    """Yield the price of each arrival that cost something. A product whose units all went back has none."""
-    for product_id, line in order.lines.items():
-        if line.arrived.units <= line.returned.units:
-            continue
-        for item, units in order.list_arrivals(product_id):
-            has_paid_units = units > (item.free or 0)
-            if item.unit_cost and has_paid_units:
-                arrival = order.steps[item.step - 1]
-                yield _PaidPrice(arrival.row.made_at, product_id, line.row.price_per, item.unit_cost)
+def _list_paid_prices(order: Consignment, product: Product) -> Iterator[_PaidPrice]:
+    """Yield the price of each arrival that cost something, if it is for the product's present `price_per`.
+
+    A product whose units all went back has none.
+    """
+    line = order.find_line(product.product_id)
+    if line is None or line.row.price_per != product.price_per or line.arrived.units <= line.returned.units:
+        return
+    for item, units in order.list_arrivals(product.product_id):
+        has_paid_units = units > (item.free or 0)
+        if item.unit_cost and has_paid_units:
+            yield _PaidPrice(order.steps[item.step - 1].row.made_at, item.unit_cost)
 
 
 def _limit_places(cost: Decimal) -> Decimal:
