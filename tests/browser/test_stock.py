@@ -1,10 +1,12 @@
 """Stock, deliveries and stocktakes in the back office, in a real browser."""
 
+import threading
 from datetime import timedelta
 
 from selenium.webdriver import Keys
 
 from store_manager import clocks
+from store_manager.services.stock import stock_lists
 from tests.support.browser.import_pages import on_hand
 from tests.support.browser.sites import unique_barcode
 
@@ -29,6 +31,30 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     page.fill("Scan a barcode", enough["name"])
     page.see_no(half["name"])
     assert f"{enough['sku']} 4 0 4" in page.row(enough["name"])
+
+
+def test_a_long_list_of_low_stock_shows_its_first_pages_while_the_others_are_read(page, site, monkeypatch):
+    sold_out, second, newest = site.product(quantity=0), site.product(quantity=2), site.product(quantity=3)
+    find_low, pages, may_go_on = stock_lists.find_low, [], threading.Event()
+
+    def find_slowly(**query):
+        """The first two pages have one product each, and the others wait."""
+        pages.append(query)
+        if len(pages) <= 2:
+            return find_low(**query | {"limit": 1})
+        may_go_on.wait(30)
+        return find_low(**query)
+
+    monkeypatch.setattr(stock_lists, "find_low", find_slowly)
+    try:
+        page.open("/office#/stock")
+        page.see("The list is not complete yet.", second["name"], newest["name"])
+        assert "running low" not in page.text(), "a count of only some pages would mislead"
+    finally:
+        may_go_on.set()
+    page.see("products are running low", sold_out["name"])
+    page.see_no("The list is not complete yet.")
+    assert page.text().index(sold_out["name"]) < page.text().index(second["name"])
 
 
 def test_a_clerk_books_a_delivery_with_packs_once_although_the_response_is_lost(page, site):

@@ -9,8 +9,8 @@ import { Chip, LocationChip } from "../../ui/list/chips.js";
 import { list } from "../../ui/list/list.js";
 import { sortField } from "../../ui/list/sorting.js";
 import { usePages } from "../../ui/loading.js";
-import { Empty } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { Empty, Notice } from "../../ui/notice.js";
+import { h, useEffect, useMemo } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
@@ -26,6 +26,7 @@ const t = texts("stock");
 
 const PAGE_SIZE = 50;
 const MAX_SORTED_PAGES = 20;
+const FIRST_LOW_PAGES = 2;
 const MARKS = { out: "bad", low: "warn", uncounted: "", untracked: "" };
 const FIELDS = { search: "", show: ["low", "all"], sort: sortField("", ["name", "available", "value"]) };
 
@@ -37,9 +38,12 @@ export function StockList({ location }) {
   const isSorted = !isLow && Boolean(state.values.sort);
   const read = isSorted ? readPages : readPage;
   const pages = usePages(
-    async (cursor) => (isLow ? { rows: await readLow(location) } : read(location, words, cursor)),
+    (cursor) => (isLow ? readLow(location, cursor) : read(location, words, cursor)),
     [location, words, isLow, isSorted],
   );
+  const isLowInPart = isLow && pages.hasMore;
+  useEffect(() => void (isLowInPart && pages.loadMore()), [pages.data]);
+  const lines = useMemo(() => (isLow && pages.data ? [...pages.data].sort(byUrgency) : pages.data), [pages.data]);
   const scans = useScans((search) => state.change({ search }));
   const shows = FIELDS.show.map((one) => [one, t(`tab_${one}`)]);
   return [
@@ -50,6 +54,7 @@ export function StockList({ location }) {
       may("batch_adjustments") && h("a", { class: "button", href: href("delivery") }, t("receive_delivery")),
     ),
     scans.camera,
+    isLowInPart && h(Notice, { kind: "warn" }, t("low_in_part")),
     list({
       label: t("title"),
       state,
@@ -57,11 +62,11 @@ export function StockList({ location }) {
       onEnter: scans.open,
       // A search covers all products.
       chips: [!words && h(Chip, { label: t("show"), options: shows, ...state.bind("show") }), h(LocationChip, null)],
-      rows: pages,
+      rows: { ...pages, data: lines },
       columns: columns(),
       keyOf: (line) => line.product_id,
       linkTo: (line) => href("stock", line.product_id),
-      summary: isLow && pages.data && describeLow(pages.data),
+      summary: isLow && !isLowInPart && lines && describeLow(lines),
       empty: h(Empty, { title: t("nothing_low"), text: t("low_rule") }),
       noMatch: { title: words ? texts("goods")("no_match") : t("no_products") },
     }),
@@ -118,21 +123,24 @@ function stateMark(line) {
   return state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`));
 }
 
-/** The API lists low stock in no useful order, so the whole list is read and sorted here. @param {string} location */
-async function readLow(location) {
+/**
+ * Return the first pages of the low stock, or with a cursor all others. The API lists it in no useful order, so the
+ * whole list is needed to sort it. The first pages are shown meanwhile.
+ * @param {string} location @param {string | null} [cursor]
+ */
+async function readLow(location, cursor) {
   /** @type {Line[]} */
-  const lines = [];
-  /** @type {string | null} */
-  let cursor = null;
+  const rows = [];
+  let pagesLeft = cursor ? Infinity : FIRST_LOW_PAGES;
   do {
     /** @type {Schema<"StockLinePage">} */
     const page = await call("GET", "/stocks/reports/low-stock", {
       query: { cursor, limit: 100, location: named(location) },
     });
-    lines.push(...page.stocks);
+    rows.push(...page.stocks);
     cursor = page.next;
-  } while (cursor);
-  return lines.sort(byUrgency);
+  } while (cursor && --pagesLeft > 0);
+  return { rows, next: cursor };
 }
 
 /** A product that was never counted is listed, but nobody knows whether it is low. @param {Line[]} lines */
