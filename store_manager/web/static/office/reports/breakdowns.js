@@ -2,15 +2,14 @@
 
 import { call } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
 import { readSignature } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { card } from "./cards.js";
 import { changeColumn } from "./figures.js";
-import { countColumn, emptyPeriod, moneyColumn, rankedColumn, useReport } from "./parts.js";
+import { countColumn, moneyColumn, rankedColumn, useReport } from "./parts.js";
 import { hourName } from "./plots.js";
-import { hasSales, readSales, salesFigures, salesPlot } from "./sales-figures.js";
+import { salesFigures, salesPlot, useSales } from "./sales-figures.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Column } from "../../ui/table.js" */
@@ -42,27 +41,22 @@ const MARGIN = {
 
 /** @param {ReportProps} props */
 export function SalesByHour(props) {
-  const load = useLoad(() => readSales(props, true), []);
-  return loaded(load, (sales) =>
-    hasSales(sales)
-      ? [
-          salesFigures(props, sales.now, sales.before),
-          card(t("revenue"), salesPlot(sales)),
-          sales.hours.length > 0 &&
-            table({
-              label: t("report_hours"),
-              rows: sales.hours,
-              columns: [
-                { title: t("hour"), cell: (row) => hourName(row.hour) },
-                countColumn("orders", (row) => row.orders),
-                AVERAGE,
-                MARGIN,
-                moneyColumn("revenue", (row) => row.revenue),
-              ],
-            }),
-        ]
-      : emptyPeriod(),
-  );
+  return useSales(props, true, (sales) => [
+    salesFigures(props, sales.now, sales.before),
+    card(t("revenue"), salesPlot(sales)),
+    sales.hours.length > 0 &&
+      table({
+        label: t("report_hours"),
+        rows: sales.hours,
+        columns: [
+          { title: t("hour"), cell: (row) => hourName(row.hour) },
+          countColumn("orders", (row) => row.orders),
+          AVERAGE,
+          MARGIN,
+          moneyColumn("revenue", (row) => row.revenue),
+        ],
+      }),
+  ]);
 }
 
 /** @param {ReportProps} props */

@@ -50,7 +50,10 @@ export function hourPlot(now, before) {
     /** @param {typeof now} series */
     const read = ({ days, rows }) => ({
       name: `${dayRange(days)}, ${tick}`,
-      amount: rows.find((row) => row.hour === first + place)?.revenue ?? "0",
+      amount: total(
+        rows.filter((row) => row.hour === first + place),
+        (row) => row.revenue,
+      ),
     });
     return { tick, now: read(now), before: before && read(before) };
   });

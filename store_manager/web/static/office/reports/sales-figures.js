@@ -2,14 +2,16 @@
 
 import { call } from "../../ui/api.js";
 import { money, number } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
-import { earlierQuery, total } from "./parts.js";
+import { earlierQuery, emptyPeriod, total } from "./parts.js";
 import { addDays, contrastWith } from "./periods.js";
 import { dayPlot, hourPlot } from "./plots.js";
 
 /** @import { Schema } from "../../ui/api.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Days, Span } from "./parts.js" */
 /** @typedef {{ orders: number, revenue: string, costed_revenue?: string, margin?: string | null }} Sold */
 /** @typedef {Days & { paid?: boolean | undefined }} Filter */
@@ -26,44 +28,69 @@ export const readDays = async (query) => (await call("GET", "/orders/reports/sal
 /** Only the report by hour knows the margin, and can end a day early. */
 export const knowsHours = () => may("report_sales_by_hour");
 
-/** Read the sales of some days, and of the last one only until a time. @param {Filter} days @param {string} [until] */
-async function readUntil(days, until) {
+/**
+ * Read the hours of some days. `cut` has the last day only until a time, and `whole` has all of it if that is needed.
+ * Both may have an hour twice.
+ * @param {Filter} days @param {string | undefined} until @param {boolean} needsWhole
+ */
+async function readUntil(days, until, needsWhole) {
   if (!until) {
-    return readHours(days);
+    const hours = await readHours(days);
+    return { cut: hours, whole: hours };
   }
-  const parts = await Promise.all([
+  const lastDay = { ...days, from: days.to };
+  const [first, cut, whole] = await Promise.all([
     days.from < days.to ? readHours({ ...days, to: addDays(days.to, -1) }) : [],
-    readHours({ ...days, from: days.to, until }),
+    readHours({ ...lastDay, until }),
+    needsWhole ? readHours(lastDay) : [],
   ]);
-  return parts.flat();
+  return { cut: [...first, ...cut], whole: [...first, ...whole] };
 }
 
-/**
- * Read the sales of both periods. `now` and `before` are for the key figures, and the others are for the chart.
- * @param {Span} span @param {boolean} isByHour
- */
-export async function readSales(span, isByHour) {
-  const present = span.days;
+/** `now` is for the key figures, and the others are for the chart. @param {Span} span @param {boolean} isByHour */
+async function readPresent(span, isByHour) {
+  const [hours, days] = await Promise.all([
+    knowsHours() ? readHours(span.days) : undefined,
+    isByHour ? undefined : readDays(span.days),
+  ]);
+  return { now: /** @type {Sold[]} */ (hours ?? days ?? []), hours: hours ?? [], days };
+}
+
+/** `before` is for the key figures, and the others are for the chart. @param {Span} span @param {boolean} isByHour */
+async function readEarlier(span, isByHour) {
   const query = earlierQuery(span);
-  const until = span.earlier?.until;
-  const [hours, hoursBefore, wholeHoursBefore, days, daysBefore] = await Promise.all([
-    knowsHours() ? readHours(present) : undefined,
-    knowsHours() && query ? readUntil(query, until) : undefined,
-    isByHour && query && until ? readHours(query) : undefined,
-    isByHour ? undefined : readDays(present),
+  const [hours, days] = await Promise.all([
+    knowsHours() && query ? readUntil(query, span.earlier?.until, isByHour) : undefined,
     isByHour || !query ? undefined : readDays(query),
   ]);
   return {
-    span,
-    /** @type {Sold[]} */
-    now: hours ?? days ?? [],
-    /** @type {Sold[] | undefined} */
-    before: hoursBefore ?? daysBefore,
-    hours: hours ?? [],
-    hoursBefore: wholeHoursBefore ?? hoursBefore ?? [],
-    days,
-    daysBefore: daysBefore ?? [],
+    before: /** @type {Sold[] | undefined} */ (hours?.cut ?? days),
+    hoursBefore: (isByHour ? hours?.whole : hours?.cut) ?? [],
+    daysBefore: days ?? [],
   };
+}
+
+/** Read the sales of both periods. @param {Span} span @param {boolean} isByHour */
+export async function readSales(span, isByHour) {
+  const [present, earlier] = await Promise.all([readPresent(span, isByHour), readEarlier(span, isByHour)]);
+  return { span, ...present, ...earlier };
+}
+
+/**
+ * Load the sales and show them, or say that there are none. The earlier period is read afterwards, so that it delays
+ * nothing.
+ * @param {Span} span @param {boolean} isByHour @param {(sales: Sales) => ComponentChildren} show
+ */
+export function useSales(span, isByHour, show) {
+  const present = useLoad(() => readPresent(span, isByHour), []);
+  const earlier = useLoad(async () => present.data && readEarlier(span, isByHour), [Boolean(present.data)]);
+  return loaded(present, (data) => {
+    const alone = { span: { days: span.days }, ...data, before: undefined, hoursBefore: [], daysBefore: [] };
+    const sales = earlier.data ? { span, ...data, ...earlier.data } : alone;
+    return hasSales(sales)
+      ? [Boolean(earlier.error) && loaded(earlier, () => null), show(sales)]
+      : loaded(earlier, emptyPeriod);
+  });
 }
 
 /** @param {Sales} sales */

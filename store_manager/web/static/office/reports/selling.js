@@ -2,7 +2,6 @@
 
 import { call } from "../../ui/api.js";
 import { date, quantity } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
@@ -11,8 +10,8 @@ import { texts } from "../../ui/texts.js";
 import { AVERAGE } from "./breakdowns.js";
 import { card } from "./cards.js";
 import { changeColumn } from "./figures.js";
-import { countColumn, cutNote, emptyPeriod, moneyColumn, rankedColumn, useReport } from "./parts.js";
-import { hasSales, readSales, salesFigures, salesPlot } from "./sales-figures.js";
+import { countColumn, cutNote, moneyColumn, rankedColumn, useReport } from "./parts.js";
+import { salesFigures, salesPlot, useSales } from "./sales-figures.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
@@ -23,29 +22,26 @@ const MAX_RANKED = 100;
 
 /** @param {ReportProps} props */
 export function SalesByDay(props) {
-  const load = useLoad(() => readSales(props, false), []);
   /** @param {Schema<"DaySales">} row */
   const link = ({ day }) =>
     may("list_orders") ? h("a", { href: `${href("sales")}?day=${day}` }, date(day)) : date(day);
-  return loaded(load, (sales) => {
+  return useSales(props, false, (sales) => {
     const rows = [...(sales.days ?? [])].reverse();
-    return hasSales(sales)
-      ? [
-          salesFigures(props, sales.now, sales.before),
-          card(t("revenue"), salesPlot(sales)),
-          rows.length > 0 &&
-            table({
-              label: t("report_sales"),
-              rows,
-              columns: [
-                { title: t("day"), cell: link },
-                countColumn("orders", (row) => row.orders),
-                AVERAGE,
-                moneyColumn("revenue", (row) => row.revenue),
-              ],
-            }),
-        ]
-      : emptyPeriod();
+    return [
+      salesFigures(props, sales.now, sales.before),
+      card(t("revenue"), salesPlot(sales)),
+      rows.length > 0 &&
+        table({
+          label: t("report_sales"),
+          rows,
+          columns: [
+            { title: t("day"), cell: link },
+            countColumn("orders", (row) => row.orders),
+            AVERAGE,
+            moneyColumn("revenue", (row) => row.revenue),
+          ],
+        }),
+    ];
   });
 }
 
