@@ -50,12 +50,20 @@ def follow_a_week_into_the_reports(page, buyer):
     page.reload()
     page.see("Revenue $50.00 +25% vs $40.00", "Revenue over time", "Card $50.00")
     page.click("Revenue over time")
+    page.see_no("Revenue over time")
+    page.see("Revenue $50.00 +25% vs $40.00")
+    page.driver.execute_script("location.hash = location.hash.replace('reports/sales', 'reports/hours')")
+    page.see("Hour Number of sales", "Revenue $50.00 +25% vs $40.00")
     page.click("\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK} Reports")
     page.fill("Comparison", "vs the year before")
-    page.see("Revenue $50.00 No earlier sales", "$50.00 60% margin", "1 unpaid order $10.00", "at cost, now")
+    page.see("Revenue $50.00 No earlier sales", "$50.00 60% margin", "1 unpaid order $10.00", "at cost, as of")
     assert buyer["name"] not in page.text(), "an unpaid order makes no best customer"
     page.check("overview")
+    page.driver.execute_script("performance.clearResourceTimings()")
     page.click("Clear the filter “Comparison”")
+    page.see("Revenue $50.00 +25% vs $40.00", "at cost, as of")
+    requests = page.driver.execute_script("return performance.getEntriesByType('resource').map((one) => one.name)")
+    assert not [one for one in requests if "/stocks/reports/value" in one], "the stock value is kept"
     page.click("By clerk")
     page.see("Ada 1 $50.00 $30.00 $50.00", "Revenue $50.00 \N{MINUS SIGN}44% vs $90.00", "Today is not over.")
 

@@ -1,6 +1,6 @@
 // The cards that show the first few of a report: products, categories, clerks, customers, shops and stock.
 
-import { money } from "../../ui/formats.js";
+import { money, time } from "../../ui/formats.js";
 import { isChain, ownLocations, worksAt } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -13,7 +13,7 @@ import { useLongLoad } from "./long-load.js";
 import { readMargins } from "./margins.js";
 import { footnote, shareBar } from "./parts.js";
 import { customerLink, productLink, readBestSellers, readSpenders } from "./selling.js";
-import { costFigure, readStockValue } from "./stock-value.js";
+import { costFigure, readRecentStockValue } from "./stock-value.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Measured } from "../goods/units.js" */
@@ -111,11 +111,11 @@ export const LocationsCard = (scope) =>
     })),
   );
 
-/** It shows the stock of now, whatever the period. @param {Scope} scope */
+/** It shows the stock of the last minutes, whatever the period. @param {Scope} scope */
 export function StockValueCard({ days: { location }, addressOf }) {
   const content = useLongLoad(
-    (onPage) => readStockValue({ location }, onPage),
-    (rows) => {
+    (onPage) => readRecentStockValue(location, onPage),
+    ({ rows, at }) => {
       const { value, note } = costFigure(rows);
       const categories = rows.map((row) => ({
         name: row.name,
@@ -125,7 +125,13 @@ export function StockValueCard({ days: { location }, addressOf }) {
       return rows.length === 0
         ? nothing("no_stock")
         : [
-            h("p", { class: "card-total" }, h("strong", null, money(value)), " ", t("at_cost_now")),
+            h(
+              "p",
+              { class: "card-total" },
+              h("strong", null, money(value)),
+              " ",
+              t("at_cost_as_of", { time: time(at) }),
+            ),
             ranking(categories, MAX_STOCK_CATEGORIES),
             note && footnote(note),
           ];

@@ -1,8 +1,9 @@
 // The report on what the stock is worth, by category.
 
-import { call } from "../../ui/api.js";
+import { call, serverNow } from "../../ui/api.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
+import { session } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
@@ -15,8 +16,13 @@ import { countColumn, moneyColumn, rankedColumn, total } from "./parts.js";
 
 const t = texts("reports");
 
+const MAX_KEPT_MS = 5 * 60 * 1000;
+
+/** The last value of each location. @type {Map<string | undefined, { rows: Categories, at: number, reader: unknown }>} */
+const kept = new Map();
+
 /** Return the value of each category, the highest first. A large catalogue comes in parts. @param {Moment} moment @param {OnPage} onPage */
-export async function readStockValue(moment, onPage) {
+async function readStockValue(moment, onPage) {
   const pages = await readPages(onPage, (cursor) =>
     call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 }),
   );
@@ -33,6 +39,22 @@ export async function readStockValue(moment, onPage) {
     };
   });
   return categories.sort((one, other) => Number(other.atCost) - Number(one.atCost));
+}
+
+/**
+ * Return the present value with its time. It takes every stock to find it, so a session keeps it for some minutes.
+ * @param {string | undefined} location @param {OnPage} onPage
+ */
+export async function readRecentStockValue(location, onPage) {
+  const at = serverNow();
+  const reader = session();
+  const last = kept.get(location);
+  if (last && last.reader === reader && Math.abs(at - last.at) < MAX_KEPT_MS) {
+    return last;
+  }
+  const value = { rows: await readStockValue({ location }, onPage), at, reader };
+  kept.set(location, value);
+  return value;
 }
 
 /** Return the key figure of the value at cost, which says what it leaves out. @param {Categories} rows */
