@@ -11,8 +11,6 @@ import click
 from rich.table import Table
 
 from store_manager import clocks, logs
-from store_manager.app import roles_of
-from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.access_keys import LASTING
@@ -37,8 +35,16 @@ def _connected(settings: Settings) -> Iterator[None]:
         yield
 
 
+def _read_roles(settings: Settings) -> dict[str, frozenset[str]]:
+    from store_manager.app import roles_of  # noqa: PLC0415 - it imports the whole API, which only new keys need
+
+    return roles_of(settings)
+
+
 def _check(name: str, role: str, known_roles: Collection[str]) -> str:
     """Return the name of a new key in the form in which the API would keep it. Raises BadParameter."""
+    from store_manager.controllers.access.keys import LINK_NEW  # noqa: PLC0415 - as in `_read_roles`
+
     if role not in known_roles:
         raise click.BadParameter(f"must be one of {', '.join(known_roles)}", param_hint="--role")
     errors: list[FieldError] = []
@@ -83,7 +89,7 @@ def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
     It is shown only once.
     """
     settings = load()
-    name = _check(name, role, roles.of_keys(roles_of(settings)))
+    name = _check(name, role, roles.of_keys(_read_roles(settings)))
     with _connected(settings):
         upgrades.require_servable()
         was_open = not any(key.kind in LASTING for key in access_keys.list_all())
@@ -109,7 +115,7 @@ def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
     import segno  # noqa: PLC0415 - only this command needs it
 
     settings = load()
-    name = _check(name, role, roles_of(settings))
+    name = _check(name, role, _read_roles(settings))
     # Other settings have only the address of this machine or container.
     if url is None and not (settings.is_local or settings.store_address):
         raise click.UsageError("Add --url and the address by which that device reaches the store")

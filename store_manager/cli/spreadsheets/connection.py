@@ -21,15 +21,21 @@ if TYPE_CHECKING:
 
 
 @contextmanager
-def connected(settings: Settings) -> Iterator[None]:
-    """Connect to the database, and load the currency. Raises SchemaBehind for a store of another format."""
+def connected(settings: Settings, *, will_write: bool = False) -> Iterator[None]:
+    """Connect to the database, and load the currency. Raises SchemaBehind for a store of another format.
+
+    With `will_write`, it prepares all statements, so that a missing column is found before the first change.
+    """
     logs.configure("WARNING", "console")
     with ExitStack() as stack:
         with showing_task("Connecting to the store"):
             database = stack.enter_context(closing(connections.connect(settings)))
             upgrades.require_servable()
             sites.require_active(settings)
-            database.prepare()
+            if will_write:
+                database.prepare()
+            else:
+                database.require_version()
             currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield

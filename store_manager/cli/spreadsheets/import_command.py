@@ -171,7 +171,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     if file is None or (undo and reference):
         if not (undo and reference):
             raise click.UsageError("Name a file; `--undo` takes a --reference instead")
-        with connected(settings):
+        with connected(settings, will_write=True):
             _undo(settings, reference, shown)
         return
     _check_refused(options["refused"], file)
@@ -180,7 +180,10 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     options["can_confirm"] = import_questions.has_terminal() and not (yes or preview or undo)
     options["is_unattended"], options["is_confirmed"] = yes and not undo, False
     counted_at = None if yes else clocks.now()  # the shop goes on selling while the command waits for answers
-    with connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
+    with (
+        connected(settings, will_write=not preview),
+        _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet,
+    ):
         reference = _reference_of(sheet, file)
         if undo:
             _undo(settings, reference, shown, file.name)

@@ -84,10 +84,19 @@ def test_the_help_names_every_verb_and_imports_none() -> None:
     }
 
 
+@pytest.mark.parametrize("verb", ["keys", "export"])
+def test_a_verb_that_checks_no_input_of_the_api_starts_without_the_controllers(verb: str) -> None:
+    script = (
+        f"import sys; from store_manager.cli import main; main.get_command(None, '{verb}'); "
+        "sys.exit('store_manager.controllers' in sys.modules)"
+    )
+    assert subprocess.run([sys.executable, "-c", script], check=False, timeout=60).returncode == 0
+
+
 def test_every_file_of_verbs_is_reached_and_every_verb_is_there() -> None:
     paths = [path for path in PACKAGE.rglob("*.py") if "@click." in path.read_text(encoding="utf-8")]
     files = {Path(path.relative_to(PACKAGE).parts[0]).stem for path in paths} - {"__init__"}
-    assert {module for module, _ in cli.COMMANDS.values()} == files
+    assert {module.partition(".")[0] for module, _ in cli.COMMANDS.values()} == files
     for name in cli.COMMANDS:
         command = cli.main.get_command(click.Context(cli.main), name)
         assert command is not None
