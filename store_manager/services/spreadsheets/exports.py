@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from store_manager.models.locations import MAIN
 from store_manager.services.catalogue import packs, products
 from store_manager.services.customers import users
+from store_manager.services.requests.paging import MAX_PORTION
 from store_manager.services.shop import shop
 from store_manager.services.spreadsheets import writing
 from store_manager.services.spreadsheets.layout import own_exports
@@ -22,8 +23,6 @@ if TYPE_CHECKING:
 
     from store_manager.services.requests.paging import Page
     from store_manager.services.spreadsheets.writing import Value
-
-PAGE_SIZE = 100
 
 
 @dataclass(frozen=True)
@@ -68,10 +67,10 @@ def read(what: str, on_rows: Callable[[int], None]) -> Export:
 
 
 def _read_pages[T](find_page: Callable[..., Page[T]]) -> Iterator[list[T]]:
-    page = find_page(limit=PAGE_SIZE, cursor=None)
+    page = find_page(limit=MAX_PORTION, cursor=None)
     yield page.items
     while page.next is not None:
-        page = find_page(limit=PAGE_SIZE, cursor=page.next)
+        page = find_page(limit=MAX_PORTION, cursor=page.next)
         yield page.items
 
 
