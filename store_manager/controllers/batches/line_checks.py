@@ -52,6 +52,8 @@ BODIES: dict[str, Input] = {
 }
 """What each call of `/batches` takes."""
 
+_EXACT_JSON = json.JSONDecoder(parse_float=Decimal)
+
 
 def check_line(batch: str, values: dict[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield what such a batch refuses of a line: the names of the values, and why."""
@@ -72,4 +74,4 @@ def read_lines(batch: str, lines: list[dict[str, Any]]) -> list[dict[str, Any]]:
 
 def _body_of(lines: list[dict[str, Any]]) -> Any:
     """Return lines as they would arrive in a request, whose numbers are exact."""
-    return json.loads(orjson.dumps({"lines": lines}), parse_float=Decimal)
+    return _EXACT_JSON.decode(orjson.dumps({"lines": lines}).decode())

@@ -35,6 +35,8 @@ def is_gs1_label(text: str) -> bool:
 
 def read_one(text: str) -> str:
     """Return the barcode to store. Raises ValueError for several whole codes, which no scan would find as one."""
+    if _GTIN.fullmatch(text):
+        return text
     groups = [clean_barcode(group) for group in re.split(r"[\s\-\u2010-\u2015]+", normalize("NFKC", text))]
     groups = [group for group in groups if group]
     starts = [0]

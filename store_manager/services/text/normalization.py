@@ -60,6 +60,8 @@ def normalize_category(category: str) -> str:
 
 def trim(text: str) -> str:
     """Return a text without the spaces, line ends and invisible characters before and after it."""
+    if _is_plain(text):
+        return text.strip()
     seen = [position for position, c in enumerate(text) if _drop_invisible(c).strip()]
     return text[seen[0] : seen[-1] + 1] if seen else ""
 
@@ -80,6 +82,8 @@ def clean_barcode(text: str) -> str:
     People write spaces and hyphens, scanners send a line end, and some the kind of the code (`]E0`) in front.
     Spreadsheets write `.0` behind it, and our tables for them an apostrophe in front.
     """
+    if text.isascii() and text.isalnum():
+        return text
     typed = _drop_invisible(normalize("NFKC", text))
     return _AROUND_BARCODE.sub("", "".join(c for c in typed if not c.isspace() and category(c) != "Pd"))
 

@@ -111,14 +111,8 @@ def needs_apostrophe(text: str) -> bool:
 
 def _read_text(cell: Cell) -> tuple[str, bool]:
     """Return a text, and whether its writer has made sure that it is taken as it stands."""
-    if isinstance(cell, Decimal | Amount):
-        return f"{cell.value if isinstance(cell, Amount) else cell:f}", False
-    if isinstance(cell, Formula):
-        raise Fault("formula_error" if cell.fails else "no_result", text=cell)
-    if isinstance(cell, date | time | timedelta):
-        raise Fault("date", text=_describe_time(cell))
-    if isinstance(cell, bool):
-        raise Fault("not_text", text=str(cell).upper())
+    if cell is not None and not isinstance(cell, str):
+        return _format_number(cell), False
     text = trim(cell or "")
     if text.startswith("#") and _FORMULA_ERROR.fullmatch(text):
         raise Fault("formula_error", text=text)
@@ -128,6 +122,17 @@ def _read_text(cell: Cell) -> tuple[str, bool]:
         return guarded[1].replace('""', '"'), True
     literal = unescape(text)
     return (text, False) if literal is None else (literal, True)
+
+
+def _format_number(cell: Cell) -> str:
+    """Return the digits of a cell that is no text. Raises Fault unless it is a number."""
+    if isinstance(cell, Decimal | Amount):
+        return f"{cell.value if isinstance(cell, Amount) else cell:f}"
+    if isinstance(cell, Formula):
+        raise Fault("formula_error" if cell.fails else "no_result", text=cell)
+    if isinstance(cell, date | time | timedelta):
+        raise Fault("date", text=_describe_time(cell))
+    raise Fault("not_text", text=str(cell).upper())
 
 
 def _describe_time(cell: date | time | timedelta) -> str:

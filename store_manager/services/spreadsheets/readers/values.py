@@ -29,6 +29,7 @@ _TAKEN_DAMAGED = ("name", "description", "category", "supplier", "option", "opti
 """The texts of a product that are better taken with a damaged letter than lost."""
 
 MAX_NUMBER = 10**15
+MAX_KNOWN_VALUES = 10_000
 MONTHS = 12
 DIGITS_OF_A_GROUP = 3
 """In a currency with as many decimal places, `8.250` is an ordinary price."""
@@ -57,6 +58,8 @@ class ValueReader:
         self._signs: set[str] = set()
         self._day_first: set[bool] = set()
         self._given_day_first = {hints.dates == DAY_FIRST} if hints.dates else None
+        self._known_values: dict[tuple[str, int, str], Any] = {}
+        """The values of recent short texts that needed no note. Prices, categories and flags repeat in many rows."""
 
     def observe(self, row: list[Cell]) -> None:
         """Note which decimal sign, and which order of day and month, a row proves."""
@@ -73,6 +76,20 @@ class ValueReader:
 
     def read(self, field: str, column: int, cell: Cell, notes: list[Fault]) -> Any:
         """Return the value of a filled cell, and add to `notes` how it was converted. Raises Fault."""
+        if not isinstance(cell, str):  # equal numbers may differ in their decimal places
+            return self._convert(field, column, cell, notes)
+        key = (field, column, cell)
+        if key in self._known_values:
+            return self._known_values[key]
+        note_count = len(notes)
+        value = self._convert(field, column, cell, notes)
+        if len(notes) == note_count and len(cell) <= cells.MAX_WORD:
+            if len(self._known_values) == MAX_KNOWN_VALUES:
+                self._known_values.clear()
+            self._known_values[key] = value
+        return value
+
+    def _convert(self, field: str, column: int, cell: Cell, notes: list[Fault]) -> Any:
         value_type = FIELDS[field].type
         if value_type == AMOUNT:
             return self._read_amount(field, column, cell, notes)
