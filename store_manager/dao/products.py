@@ -30,8 +30,8 @@ ROWS = VersionedRows(
 
 insert, find, find_many = ROWS.insert, ROWS.find, ROWS.find_many
 
-_PRICES = ("product_id", "state", "category", "price", "prices", "price_per", "currency", "updated_at")
-_FIND_PRICES = prepare(Product.objects.filter(product_id__in=param("ids")).only(_PRICES))
+PRICE_COLUMNS = ("product_id", "state", "category", "price", "prices", "price_per", "currency", "updated_at")
+_FIND_PRICES = prepare(Product.objects.filter(product_id__in=param("ids")).only(PRICE_COLUMNS))
 _UNCHANGED = Product.objects.filter(product_id=param()).iff(version=param())
 _TOUCH = prepare(_UNCHANGED.update(updated_at=param()))
 

@@ -37,8 +37,9 @@ _NOTE_CHANGE = prepare(_ONE.timestamp(param("version")).update(changes__update={
 _BUCKET = ClosedStock.objects.filter(closing_id=param(), month=param(), bucket=param(), product_id__in=param("ids"))
 _FIND_CLOSED = {
     name: prepare(_BUCKET.only(["product_id", "month", "versions", "product_costs", name]))
-    for name in ("costs", "books", "totals")
+    for name in ("costs", "totals")
 }
+_FIND_CLOSED["books"] = prepare(_BUCKET.only(["product_id", "books"]))
 _FIND_CLOSED[WHOLE] = prepare(_BUCKET)
 _INSERT_CLOSED = prepare(ClosedStock.objects.insert())
 _DELETE_CLOSED = prepare(
@@ -84,6 +85,8 @@ def _bucket_of(product_id: UUID) -> int:
 
 def find_closed(months: Sequence[tuple[UUID, date]], product_ids: Iterable[UUID], column: str) -> list[ClosedStock]:
     """Return these products' rows of these months, each with its closing's id, in their order and with one text.
+
+    With `books`, a row has only its product's id beside them, because a report reads thousands.
 
     Consistency: the read level. Idempotent. Partitions: each (closing_id, month, bucket).
     """

@@ -62,6 +62,19 @@ def read_each[T, ResultT](
         yield from zip(some, run(*(partial(read, item) for item in some)), strict=True)
 
 
+def read_ahead[T](pages: Iterator[T]) -> Iterator[T]:
+    """Yield the pages, and read each next one while the caller works. A caller that stops early wastes one read."""
+
+    def read_next() -> list[T]:
+        return list(islice(pages, 1))
+
+    found = read_next()
+    while found:
+        following = _pool("read-ahead").submit(copy_context().run, read_next)
+        yield found[0]
+        found = following.result()
+
+
 def run_in_background(function: Callable[[], Any]) -> None:
     """Run a function that may fail or be left out, without the caller's deadline and statistics."""
     with suppress(RuntimeError):  # no thread can be started; what the caller has done still counts

@@ -82,7 +82,7 @@ def _count_lost_incoming(location: str, accounts: StockAccounts) -> dict[UUID, C
 def _describe(
     accounts: StockAccounts, incoming: dict[UUID, Counter[date]], product_ids: list[UUID], locations: list[str], /
 ) -> Iterator[tuple[StockPlace, WriteOff]]:
-    found = accounts.read(product_ids, locations)
+    found = accounts.read(product_ids, locations, _LOSSES)
     costs = valuations.find_costs(incoming.keys() & product_ids, accounts.basis)
 
     def value_lost(product_id: UUID, day: date, units: int) -> Valued:

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.services.valuation.packing import Books
-    from store_manager.services.valuation.rules import Costs, Entry
+    from store_manager.services.valuation.rules import Costs, Entry, Figure
 
 
 class Balances(NamedTuple):
@@ -63,8 +63,13 @@ class Accounts:
                 self.closed_months.append((closing.closing_id, month))
                 month = next_month(month)
 
-    def read(self, product_ids: Collection[UUID], locations: Sequence[str]) -> dict[UUID, dict[str, Account]]:
-        """Return each product's accounts by location, without most of the empty ones. Raises `ReportNotReady`."""
+    def read(
+        self, product_ids: Collection[UUID], locations: Sequence[str], figures: Collection[Figure] = ()
+    ) -> dict[UUID, dict[str, Account]]:
+        """Return each product's accounts by location, without most of the empty ones. Raises `ReportNotReady`.
+
+        If `figures` are given, a product without any entry of them counts as empty.
+        """
         packed = [
             (row.product_id, row.books) for row in valuation_rows.find_closed(self.closed_months, product_ids, "books")
         ]
@@ -73,8 +78,11 @@ class Accounts:
             rows = valuations.find_books(product_ids, locations, until, self.basis, self.closing)
             if any(row.closing_id != (self.closing and self.closing.closing_id) for row in rows.values()):
                 self._read_closings()  # somebody has just closed or reopened a month
-                return self.read(product_ids, locations)
+                return self.read(product_ids, locations, figures)
             packed += [(product_id, row.books) for product_id, row in rows.items()]
+        if figures:
+            having = {product_id for product_id, text in packed if packing.may_have_entries(text, figures)}
+            packed = [(product_id, text) for product_id, text in packed if product_id in having]
         parts: dict[UUID, dict[str, list[Books]]] = {product_id: defaultdict(list) for product_id in product_ids}
         wanted = set(locations)
         for product_id, text in packed:

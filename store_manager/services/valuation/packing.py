@@ -72,6 +72,11 @@ def add_to_opening(opening: list[list[int]], place: Place, figure: Figure, units
         balance[1] += cents
 
 
+def may_have_entries(text: str, figures: Iterable[Figure]) -> bool:
+    """Tell without unpacking whether books may have entries of these figures. A location of that name counts too."""
+    return any(f'"{figure}"' in text for figure in figures)
+
+
 def unpack_books(text: str, locations: Container[str]) -> dict[str, Books]:
     """Return the books of those of these locations that have any."""
     has_cost, by_location = json.loads(text)

@@ -12,6 +12,7 @@ import pytest
 from store_manager import clocks
 from store_manager.dao import caches
 from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import products as product_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
@@ -40,21 +41,21 @@ def test_a_report_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch, r
     url = "/stocks/reports/" + report.format(at=api.call("GET", "/stocks/reports/inventory")["at"])
     for item in items:
         api.sell(one(item))
-    whole, find_products, reads = api.call("GET", url)[amount], stock_scans.find_products, count(1)
+    whole, keep_reported, reads = api.call("GET", url)[amount], stock_scans.keep_reported, count(1)
     rest_s = [10]
 
     def read(cursor):
         rest_s[0] = 10
         return api.call("GET", url + (cursor and f"cursor={cursor}"))
 
-    def time_out_at_every_second(product_ids):
+    def time_out_at_every_second(products):
         if next(reads) % 2 == 0:
             rest_s[0] = 0
             raise DatabaseUnavailable("timed out")
-        return find_products(product_ids)
+        return keep_reported(products)
 
     monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
-    monkeypatch.setattr(stock_scans, "find_products", time_out_at_every_second)
+    monkeypatch.setattr(stock_scans, "keep_reported", time_out_at_every_second)
     api.call("GET", url, status=503)  # an outage is no end of a page
     monkeypatch.setattr(context, "is_time_over", lambda: True)
     monkeypatch.setattr(context, "require_time", lambda: rest_s[0])
@@ -64,6 +65,22 @@ def test_a_report_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch, r
     progress = [page["progress"] for page in pages]
     assert (len(pages) > 1, progress[-1], sorted(progress)) == (True, 100, progress)
     assert sum(Decimal(page[amount]) for page in pages) == Decimal(whole)
+
+
+def test_the_sums_of_all_stocks_read_no_product_twice(app, database, monkeypatch, travel, today):
+    reset(database)
+    api = Stockroom(app)
+    for _ in range(5):
+        new_item(on_hand=5, cost=Decimal(2))
+    travel.by(days=2)
+    urls = {"closing": f"roll-forward?from={today}&to={today}", "total_at_cost": f"value?day={today}"}
+    api.call("GET", f"/stocks/reports/{urls['closing']}")  # a valuation reads its product
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
+    asked = []
+    monkeypatch.setattr(product_rows, "find_many", lambda ids: asked.extend(ids) or {})
+    monkeypatch.setattr(product_rows, "find_prices", lambda ids: asked.extend(ids) or [])
+    assert [api.call("GET", f"/stocks/reports/{url}")[amount] for amount, url in urls.items()] == ["50.00"] * 2
+    assert asked == []
 
 
 def read_pages(api, url):
@@ -192,10 +209,10 @@ def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch, tr
     Stockroom(app).sell(one(new_item(on_hand=5, cost=Decimal(2))))
     travel.to(clocks.now())  # other tests have booked ahead, so a later moment may have more movements
     days, may_go_on = DayRange(*[clocks.now().date()] * 2, UTC), threading.Event()
-    find_products = stock_scans.find_products
+    keep_reported = stock_scans.keep_reported
     whole = stock_journal.sum_debits(days)
     monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
-    monkeypatch.setattr(stock_scans, "find_products", lambda ids: may_go_on.wait(60) and find_products(ids))
+    monkeypatch.setattr(stock_scans, "keep_reported", lambda found: may_go_on.wait(60) and keep_reported(found))
     with pytest.raises(ReportNotReady), context.deadline(0.02):
         stock_journal.sum_debits(days)
     may_go_on.set()

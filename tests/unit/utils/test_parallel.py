@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from queue import Queue
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -12,6 +13,9 @@ from store_manager.database import context
 from store_manager.database.context import deadline
 from store_manager.utils import parallel
 from tests.support.database.statements import counted
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
 
 
 def ask() -> float | None:
@@ -87,3 +91,20 @@ def test_many_items_are_read_a_few_together_and_none_far_ahead() -> None:
     results = parallel.read_each(double, range(6), at_once=3)
     assert (next(results), sorted(asked)) == ((0, 0), [0, 1, 2])
     assert list(results) == [(1, 2), (2, 4), (3, 6), (4, 8), (5, 10)]
+
+
+def test_the_next_page_is_read_while_the_caller_works_and_its_error_comes_in_its_turn() -> None:
+    is_second_read = threading.Event()
+
+    def read_pages() -> Iterator[float | None]:
+        yield None
+        is_second_read.set()
+        yield ask()
+        raise LookupError
+
+    with deadline(60):
+        pages = parallel.read_ahead(read_pages())
+        assert (next(pages), is_second_read.wait(10)) == (None, True)
+        assert next(pages) == context.current().end_s
+        with pytest.raises(LookupError):
+            next(pages)
