@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import csv
-import html
 import io
 import json
 import re
@@ -13,12 +12,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, cast
-from zipfile import ZIP_DEFLATED, ZipFile
 
-from store_manager.services.spreadsheets.formats import workbook_parts
 from store_manager.services.spreadsheets.formats.cells import needs_apostrophe, trim
 from store_manager.services.spreadsheets.formats.escapes import escape
-from store_manager.services.spreadsheets.layout.names import letter_of
 from store_manager.services.spreadsheets.layout.own_exports import COLUMNS
 from store_manager.services.spreadsheets.sheets import Spool
 
@@ -72,64 +68,49 @@ class CsvWriter(Writer):
 
 
 class WorkbookWriter(Writer):
-    """`.xlsx`, in which text stays text, and prices and units are numbers.
-
-    It writes the XML itself, because openpyxl makes several objects for each cell.
-    """
+    """`.xlsx`, in which text stays text, and prices and units are numbers."""
 
     def __init__(self, file: BinaryIO, what: str, columns: Sequence[str]) -> None:
-        self._what = what
-        self._letters = [letter_of(column) for column in range(len(columns))]
-        self._row_count = 0
-        self._style_by_places: dict[int, int] = {}
-        self._archive = ZipFile(file, "w", ZIP_DEFLATED)
-        self._sheet = io.TextIOWrapper(self._archive.open(workbook_parts.SHEET_PATH, "w"), "utf-8", newline="")
-        self._sheet.write(workbook_parts.begin_sheet(_WIDTHS.get(name, _USUAL_WIDTH) for name in columns))
-        self._write_row(columns, workbook_parts.HEADER_STYLE)
+        from openpyxl import Workbook  # noqa: PLC0415 - only these files need it, and it takes a while
+        from openpyxl.cell import WriteOnlyCell  # noqa: PLC0415
+        from openpyxl.styles import Font  # noqa: PLC0415
+        from openpyxl.utils import get_column_letter  # noqa: PLC0415
 
-    def __exit__(self, kind: type[BaseException] | None, *details: object) -> None:
-        with self._archive, self._sheet:  # after a failure, the archive lacks the parts that make it a workbook
-            super().__exit__(kind, *details)
+        self._file, self._new_cell = file, WriteOnlyCell
+        self._book = Workbook(write_only=True)
+        self._sheet = self._book.create_sheet(what)
+        self._sheet.freeze_panes = "A2"
+        headers = []
+        for number, name in enumerate(columns, 1):
+            self._sheet.column_dimensions[get_column_letter(number)].width = _WIDTHS.get(name, _USUAL_WIDTH)
+            header = self._make_text(name)
+            header.font = Font(bold=True)
+            headers.append(header)
+        self._sheet.append(headers)
 
     def write(self, row: Iterable[Value]) -> None:
         """Add a row."""
-        self._write_row(row, workbook_parts.TEXT_STYLE)
+        self._sheet.append([self._make_text(value) if isinstance(value, str) else self._make(value) for value in row])
 
-    def _write_row(self, row: Iterable[Value], text_style: int) -> None:
-        self._row_count += 1
-        cells = [
-            self._make_cell(f"{self._letters[column]}{self._row_count}", value, text_style)
-            for column, value in enumerate(row)
-            if value is not None
-        ]
-        self._sheet.write(f'<row r="{self._row_count}">{"".join(cells)}</row>')
-
-    def _make_cell(self, place: str, value: str | int | Decimal, text_style: int) -> str:
-        if isinstance(value, str):
-            return f'<c r="{place}" s="{text_style}" t="inlineStr"><is><t>{_escape_for_workbook(value)}</t></is></c>'
+    def _make(self, value: Value) -> Any:
+        cell = self._new_cell(self._sheet, value)
         if isinstance(value, Decimal):
-            return f'<c r="{place}" s="{self._register_style(value)}"><v>{value:f}</v></c>'
-        return f'<c r="{place}"><v>{value:d}</v></c>'
+            places = -int(value.as_tuple().exponent)
+            cell.number_format = f"0.{'0' * places}" if places > 0 else "0"
+        return cell
 
-    def _register_style(self, amount: Decimal) -> int:
-        """Return the style that shows all decimal places of an amount."""
-        places = max(0, -int(amount.as_tuple().exponent))
-        return self._style_by_places.setdefault(places, workbook_parts.FIRST_AMOUNT_STYLE + len(self._style_by_places))
+    def _make_text(self, text: str) -> Any:
+        text = trim(text)
+        if needs_apostrophe(text):
+            text = f"'{text}"
+        cell = self._new_cell(self._sheet, _UNWRITABLE.sub(lambda found: f"_x{ord(found[0]):04X}_", text))
+        cell.data_type = "s"  # openpyxl takes `=1+1` for a formula
+        cell.number_format = "@"  # so that a barcode stays text when somebody corrects it
+        return cell
 
     def finish(self) -> None:
-        """End the sheet, and add the other parts of a workbook."""
-        self._sheet.write(workbook_parts.SHEET_END)
-        self._sheet.close()
-        for path, xml in workbook_parts.make_other_parts(self._what, list(self._style_by_places)).items():
-            self._archive.writestr(path, xml)
-        self._archive.close()
-
-
-def _escape_for_workbook(text: str) -> str:
-    text = trim(text)
-    if needs_apostrophe(text):
-        text = f"'{text}"
-    return html.escape(_UNWRITABLE.sub(lambda found: f"_x{ord(found[0]):04X}_", text), quote=False)
+        """Write the file."""
+        self._book.save(self._file)
 
 
 def cell_of(value: Any) -> Value:

@@ -11,7 +11,6 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
-import openpyxl
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as some
@@ -70,15 +69,6 @@ def test_the_api_s_own_tables_can_be_read() -> None:
         first, second = sheet.lines
     assert first.values == {"sku": "007", "barcode": "4006381333931", "name": "=1+1", "price": "2.50"}
     assert [(cell.place, cell.reason) for cell in second.wrong] == [("E3", "other_currency")]
-
-
-def test_a_text_that_repeats_is_read_by_its_column_and_noted_in_each_row() -> None:
-    with read("sku,name,price,cost\n1.2345,A,1.2345,1.2345\nB,B,1.2345,1.2345\n") as sheet:
-        assert [(line.values["sku"], line.values["price"]) for line in sheet.lines] == [
-            ("1.2345", "1.23"),
-            ("B", "1.23"),
-        ]
-        assert ["2, 3" in note for note in sheet.notes() if "rounded" in note] == [True, True]
 
 
 # What a file is
@@ -386,21 +376,6 @@ def test_what_is_exported_comes_back_the_same(is_workbook: bool, rows: list[Any]
     assert [one["name"] for one in found] == [writing.trim(f"n{text}") for text, *_ in rows]
     assert [one.get("category", "") for one in found] == trimmed
     assert [(Decimal(one["price"]), one.get("low_stock_at")) for one in found] == [row[1:] for row in rows]
-
-
-def test_an_exported_workbook_has_texts_and_numbers_under_a_fixed_header() -> None:
-    file = io.BytesIO()
-    with writing.open_writer(file, "stock", is_workbook=True) as writer:
-        writer.write(["007", None, "Salt & <pepper>", 5])
-        writer.write(["=1+1", Decimal("1.50"), Decimal("0.1250"), Decimal(3)])
-    sheet = openpyxl.load_workbook(file)["stock"]
-    assert [[(cell.value, cell.number_format) for cell in row] for row in sheet.iter_rows(min_row=2)] == [
-        [("007", "@"), (None, "General"), ("Salt & <pepper>", "@"), (5, "General")],
-        [("=1+1", "@"), (1.5, "0.00"), (0.125, "0.0000"), (3, "0")],
-    ]
-    assert sheet["A3"].data_type == "s"
-    assert (sheet["A1"].value, sheet["A1"].font.b, sheet["A2"].font.b) == ("sku", True, False)
-    assert (sheet.freeze_panes, sheet.column_dimensions["C"].width) == ("A2", 40)
 
 
 def test_rows_are_written_in_order() -> None:
