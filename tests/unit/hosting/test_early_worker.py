@@ -54,7 +54,14 @@ def run(node, tmp_path):
 
 
 def list_workers(run):
-    return [child for child in psutil.Process(run.pid).children() if "--multiprocessing-fork" in child.cmdline()]
+    return [child for child in psutil.Process(run.pid).children() if is_worker(child)]
+
+
+def is_worker(process):
+    try:
+        return "--multiprocessing-fork" in process.cmdline()
+    except psutil.NoSuchProcess:  # it has ended, and may not be reaped yet
+        return False
 
 
 def has_imported(worker):
