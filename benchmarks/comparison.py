@@ -9,6 +9,8 @@ started by its own `store-manager run`, with its own node. Both first import a r
 Java has compiled its code. The shops take turns in an order that rotates. Every response is checked, and so is the
 final stock. At the end, each store is started again on its data, while the other one is stopped.
 
+No shop backs up during the turns. By default, the store would still be backing up the imports while the others sell.
+
 Both stores run on this Python, with this checkout's packages. So a gain is that of the code and the node's settings,
 and not that of a newer Python. The run records how Python was built, which changes a sale's cost by up to a fifth.
 

@@ -35,7 +35,7 @@ class Installation:
             (home / "jars" / jar.name).symlink_to(jar.resolve())
         variables = {"LAB_HOME": str(home), "LAB_NETWORK": network, "CASSANDRA_HOSTS": ""}
         code = checkouts.cli_of(checkout, f"os.environ.update({variables!r})\n{CLI}")
-        self._settings = Settings(http_host=HOST, http_port=port, http_requests_per_s=0)
+        self._settings = Settings(http_host=HOST, http_port=port, http_requests_per_s=0, backup_increments="never")
         self._run = ServerProcess(port, self._settings, home, (code, "run"))
 
     def start(self) -> float:
