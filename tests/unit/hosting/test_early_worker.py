@@ -100,8 +100,9 @@ def test_a_worker_that_has_died_while_it_waited_is_replaced(run, node):
     worker.kill()
     assert processes.wait_until_ended(worker, 120)
     run.stdin.write(4 * b"\n")
-    node.accept()[0].close()
-    assert list_workers(run)
+    node.accept()[0].close()  # this may be the first backup, which begins before the server
+    [successor] = until(lambda: list_workers(run))
+    assert successor != worker
 
 
 def test_it_gets_the_environment_of_the_moment_and_can_refuse(monkeypatch):
