@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.models.stocks import StockPlace
     from store_manager.services.batches.lines import Line
+    from store_manager.services.purchasing.costs import UsualCosts
 
 MAX_NOTE = 500
 """How many characters the note of a movement has."""
@@ -57,6 +58,8 @@ class Batch:
     lines: list[Line]
     currency: str = ""
     filled: set[tuple[int, str]] = field(default_factory=set)
+    usual_costs: dict[UUID, UsualCosts] = field(default_factory=dict)
+    """By supplier. The lines share them, so that the supplier's latest orders are read once."""
 
     def operation_id_of(self, line: Line, step: str = "") -> UUID:
         """Return the id under which a step of a line is done once."""

@@ -48,6 +48,7 @@ from store_manager.services.batches.resources import refuse_changed_since_previe
 from store_manager.services.catalogue import suppliers
 from store_manager.services.orders.numbers import read_number
 from store_manager.services.purchasing import purchases, queries, settling
+from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.purchasing.steps import Item, count_line_units
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
@@ -223,14 +224,16 @@ class PurchaseKind(_OrderKind):
             return None
 
         supplier = suppliers.find_named([given.supplier]).get(given.supplier)
+        supplier_id = supplier.supplier_id if supplier else suppliers.id_of(given.supplier)
         order = purchases.create(
-            supplier.supplier_id if supplier else suppliers.id_of(given.supplier),
+            supplier_id,
             line.location,
             _list_ordered(items),
             batch.currency,
             key=IdempotencyKey(line.planned_id, _digest_of(line), timedelta(0)),
             note=fit_note(": ".join(filter(None, (given.number, given.note)))),
             expected_on=given.expected_on,
+            usual_costs=batch.usual_costs.setdefault(supplier_id, UsualCosts(supplier)),
         )
         _advance(order, step)
         return _outcome_of(line)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 from functools import cached_property
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
@@ -26,10 +27,11 @@ _COST_PLACES = 4
 
 
 class UsualCosts:
-    """The costs of one supplier's goods. It reads the supplier's orders at most once."""
+    """The costs of one supplier's goods. It reads the supplier's orders at most once, also for several threads."""
 
     def __init__(self, supplier: Supplier | None) -> None:
         self._supplier = supplier
+        self._reading = threading.Lock()
 
     def is_own(self, product: Product) -> bool:
         """Tell whether a product's code, pack size and purchase cost hold for this supplier."""
@@ -50,7 +52,9 @@ class UsualCosts:
 
     def _find_last_paid(self, product: Product) -> Decimal | None:
         """Return the unit cost of the product's latest arrival from this supplier."""
-        prices = [price for order in self._orders for price in _list_paid_prices(order, product)]
+        with self._reading:
+            orders = self._orders
+        prices = [price for order in orders for price in _list_paid_prices(order, product)]
         prices.sort(key=attrgetter("arrived_at"))
         return _limit_places(prices[-1].unit_cost) if prices else None
 

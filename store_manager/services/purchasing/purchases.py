@@ -49,17 +49,18 @@ def create(
     key: IdempotencyKey | None = None,
     note: str | None = None,
     expected_on: date | None = None,
+    usual_costs: UsualCosts | None = None,
 ) -> Consignment:
-    """Create a draft. An item without a cost or a pack size takes its product's.
+    """Create a draft. An item without a cost or a pack size takes its product's. Many drafts can share `usual_costs`.
 
     Raises `RequestInvalid`, `ReferenceInvalid`, `OperationNotAllowed`, and as `ConsignmentKind.create`.
     """
 
     def plan() -> list[ConsignmentRow]:
         head = ConsignmentRow(destination=locations.resolve_allowed(location), note=note, expected_on=expected_on)
-        name = suppliers.require_active(supplier_id).name
-        head = head.replace(supplier_id=supplier_id, supplier_name=name, currency=currency)
-        return [head, *_plan_lines(head, items, {})]
+        supplier = suppliers.require_active(supplier_id)
+        head = head.replace(supplier_id=supplier_id, supplier_name=supplier.name, currency=currency)
+        return [head, *_plan_lines(head, items, {}, usual_costs or UsualCosts(supplier))]
 
     return PURCHASE_ORDERS.create(key, plan)
 
@@ -68,13 +69,16 @@ def change(order_id: UUID, version: int | None, items: Sequence[Item], details: 
     """Replace the items of a draft, its `note` or its `expected_on`. An item keeps its line's cost and pack size."""
 
     def plan_lines(draft: Consignment) -> list[ConsignmentRow]:
-        return _plan_lines(draft.head, items, {key: line.row for key, line in draft.lines.items()})
+        usual_costs = UsualCosts(suppliers.get(draft.head.supplier_id))
+        return _plan_lines(draft.head, items, {key: line.row for key, line in draft.lines.items()}, usual_costs)
 
     return PURCHASE_ORDERS.change(order_id, version, details, plan_lines if items else None)
 
 
-def _plan_lines(head: ConsignmentRow, items: Sequence[Item], old: Lines) -> list[ConsignmentRow]:
-    usual = _find_lines(head, items, old, steps.find_products(items))
+def _plan_lines(
+    head: ConsignmentRow, items: Sequence[Item], old: Lines, usual_costs: UsualCosts
+) -> list[ConsignmentRow]:
+    usual = _find_lines(items, old, steps.find_products(items), usual_costs)
     sizes, costs = _choose(items, usual, "pack_size", lambda one: one.pack_size), _choose_costs(items, usual)
     lines = [
         usual[key].replace(quantity=units, pack_size=sizes[key], unit_cost=costs[key])
@@ -83,9 +87,9 @@ def _plan_lines(head: ConsignmentRow, items: Sequence[Item], old: Lines) -> list
     return [line.replace(value=_value_of(line, head.currency)) for line in lines]
 
 
-def _find_lines(head: ConsignmentRow, items: Sequence[Item], old: Lines, found: Mapping[UUID, Product]) -> Lines:
+def _find_lines(items: Sequence[Item], old: Lines, found: Mapping[UUID, Product], costs: UsualCosts) -> Lines:
     """Return the line of each product: its old one, or a new one without units and with the usual terms."""
-    lines, costs = dict(old), UsualCosts(suppliers.get(head.supplier_id))
+    lines = dict(old)
     for item in items:
         if item.product_id not in lines:
             product = found[item.product_id]
@@ -158,7 +162,8 @@ def receive(
         location, named = locations.resolve(order.head.destination), [item.product_id for item in items]
         lines: Lines = {one: line.row for one, line in order.lines.items()}
         if allow_more and set(named) - set(lines):
-            lines = _find_lines(order.head, items, lines, steps.find_products(items, lines))
+            usual_costs = UsualCosts(suppliers.get(order.head.supplier_id))
+            lines = _find_lines(items, lines, steps.find_products(items, lines), usual_costs)
             if len(lines) > MAX_LINES:
                 raise field_error("items", f"must leave the order with at most {MAX_LINES} products")
         units = steps.count_units(items, lines)

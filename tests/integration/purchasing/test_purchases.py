@@ -1,12 +1,13 @@
 """Purchase orders: packs, costs, freight, arrivals in parts, returns, and the printed order."""
 
 from decimal import Decimal
+from unittest.mock import Mock
 from uuid import UUID, uuid4
 
 import pytest
 
 from store_manager.app import create_app
-from store_manager.services.purchasing import transit
+from store_manager.services.purchasing import queries, transit
 from tests.support.shop.purchasing import held, item, new_goods, new_supplier, purchase, transfer
 from tests.support.shop.sale_items import amounts_in, pick
 from tests.support.shop.staff import Team, reopen
@@ -121,3 +122,15 @@ def test_a_clerk_receives_goods_but_sees_no_cost_and_hides_no_loss(api, settings
         assert clerk.get(f"{order.url}/order.html").status_code == 403
     finally:
         reopen(app)
+
+
+def test_a_batch_of_orders_without_costs_reads_the_suppliers_latest_orders_once(api, monkeypatch):
+    name = uuid4().hex
+    supplier_id, product = new_supplier(api, name=name), new_goods()
+    earlier = purchase(api, item(product, 1, unit_cost="7.25"), supplier_id=supplier_id).sent()
+    earlier.post("arrivals", item(product, 1))
+    monkeypatch.setattr(queries, "list_latest_orders", read := Mock(wraps=queries.list_latest_orders))
+    lines = [{"number": uuid4().hex, "supplier": name, "items": [item(product, 2)]} for _ in range(5)]
+    api.call("POST", "/batches/purchases", lines=lines, status=207)
+    drafts = api.call("GET", f"/purchase-orders?supplier_id={supplier_id}&status=DRAFT")["purchase_orders"]
+    assert ([draft["total"] for draft in drafts], read.call_count) == (["14.50"] * 5, 1)
