@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 from contextlib import nullcontext
+from datetime import UTC, datetime
 from pathlib import Path
 from unittest.mock import MagicMock, Mock
 
@@ -12,7 +13,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from store_manager import __version__
+from store_manager import __version__, clocks
 from store_manager.cli import cluster, main
 from store_manager.settings import SETTINGS
 
@@ -111,6 +112,7 @@ def test_each_repair_job_may_enter_the_first_node_and_records_the_kind_that_it_h
     (begin, repair), [record] = REPAIR_POD["initContainers"], REPAIR_POD["containers"]
     assert [repair["args"][1:2]] * 2 == [rule["resourceNames"] for rule in role["rules"]] == [[first_node]] * 2
 
+    monkeypatch.setattr(clocks, "now", lambda: datetime.now(UTC).replace(tzinfo=None))  # the time of the job's `date`
     monkeypatch.setattr(cluster, "_connected", lambda: nullcontext((MagicMock(), None)))
     monkeypatch.setattr(cluster.repairs, "record", recorded := Mock())
     kinds = {}
