@@ -4,7 +4,6 @@ import os
 import subprocess
 import sys
 from contextlib import nullcontext
-from datetime import UTC, datetime
 from pathlib import Path
 from unittest.mock import MagicMock, Mock
 
@@ -112,7 +111,7 @@ def test_each_repair_job_may_enter_the_first_node_and_records_the_kind_that_it_h
     (begin, repair), [record] = REPAIR_POD["initContainers"], REPAIR_POD["containers"]
     assert [repair["args"][1:2]] * 2 == [rule["resourceNames"] for rule in role["rules"]] == [[first_node]] * 2
 
-    monkeypatch.setattr(clocks, "now", lambda: datetime.now(UTC).replace(tzinfo=None))  # the time of the job's `date`
+    monkeypatch.setattr(clocks, "now", lambda: clocks.system_time().replace(tzinfo=None))  # the time of `date`
     monkeypatch.setattr(cluster, "_connected", lambda: nullcontext((MagicMock(), None)))
     monkeypatch.setattr(cluster.repairs, "record", recorded := Mock())
     kinds = {}
