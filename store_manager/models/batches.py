@@ -47,6 +47,11 @@ class BatchLine(StoreModel):
     kind = shown(
         columns.Text(static=True), f"What its lines are: {', '.join(KINDS)}", example=ADJUSTMENTS, nullable=False
     )
+    action_id = shown(
+        columns.UUID(static=True),
+        "The action that it belongs to: the id of that action's first batch. Null if it was sent before the upgrade "
+        "to 2.0 was finished",
+    )
     reference = writable(
         columns.Text(static=True),
         "A name such as the number of a delivery; several batches can have the same",

@@ -118,10 +118,16 @@ EXPECTED_FIELD: Fields = {
 
 
 def input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None, others: Fields | None = None) -> Input:
-    """Return the body of a batch, with `reference`, `note`, and lines that have these fields, such as the example."""
+    """Return the body of a batch, whose lines have these fields, such as the example."""
     return Input(
         f"{name}Batch",
         {
+            "action_id": IdField(
+                description="The `action_id` of your previous batch, so that one undo takes back both. Without it, "
+                "or with that of another person, the batch begins an action",
+                limits=RARELY_SET,
+                nullable=True,
+            ),
             "reference": given_field(BatchLine.column("reference"), required=False),
             "note": given_field(BatchLine.column("note"), required=False),
             "lines": restx.List(

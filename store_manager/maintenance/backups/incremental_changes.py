@@ -67,7 +67,8 @@ class IncrementChanges:
         """Take note of a batch that has changed. The first counts of its products are listed at its time."""
         self._start_of_stocks = min(self._start_of_stocks, listing_rows.time_of(head["created_at"]))
         position = listing_rows.position_of(head["batch_id"], head["created_at"])
-        self._want(records.scopes_of(head.get("reference"))[1:], head["batch_id"], position)
+        scopes = records.list_scopes(head["batch_id"], head.get("reference"), head.get("action_id"))
+        self._want(scopes[1:], head["batch_id"], position)
 
     def _want(self, scopes: Iterable[str], key: UUID, position: str) -> None:
         for partition in change_rows.list_partitions_of(scopes, key, position):

@@ -36,6 +36,17 @@ def scopes_of(reference: str | None) -> list[str]:
     return [SCOPE, f"{SCOPE} {normalize_code(reference)}"] if reference else [SCOPE]
 
 
+def scope_of_action(action_id: UUID) -> str:
+    """Return where the batches are listed that continue an action. Its first batch has the action's id."""
+    return f"ACTION {action_id}"
+
+
+def list_scopes(batch_id: UUID, reference: str | None, action_id: UUID | None) -> list[str]:
+    """Return all scopes of a batch, beginning with that of all batches."""
+    of_action = [scope_of_action(action_id)] if action_id and action_id != batch_id else []
+    return [*scopes_of(reference), *of_action]
+
+
 def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
     """Write what these lines will change; return False if another call works on the batch.
 
@@ -48,7 +59,8 @@ def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
         return not is_busy and _change(batch, lines, busy_until=until)
     head.change_id, head.busy_until = uuid4(), until
     # Listed first: readers skip a batch that was never written, but a missing one could not be looked up.
-    change_rows.add(change_rows.additions_of_key(head.batch_id, head.created_at, scopes_of(head.reference)))
+    scopes = list_scopes(head.batch_id, head.reference, head.action_id)
+    change_rows.add(change_rows.additions_of_key(head.batch_id, head.created_at, scopes))
     first, *others = _rows_of(batch, lines)
     batch.filled.update(batch_rows.list_filled([first, *others]))
     of_line = {name: getattr(first, name) for name in ("line", *batch_rows.LINE_COLUMNS)}

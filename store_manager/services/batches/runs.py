@@ -26,7 +26,7 @@ from store_manager.dao import batches as batch_rows
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.database import context
-from store_manager.errors import BatchNotFound, Contended, KeyInUse, KeySpent, StoreError
+from store_manager.errors import BatchNotFound, Contended, KeyInUse, KeySpent, StoreError, field_error
 from store_manager.models.batches import (
     ADJUSTMENTS,
     ARRIVALS,
@@ -72,6 +72,7 @@ from store_manager.services.batches.supplier_lines import SupplierOrOfferKind
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections import Counter
@@ -111,6 +112,7 @@ def run(
     kind: str,
     lines: list[dict[str, Any]],
     *,
+    action_id: UUID | None = None,
     reference: str | None = None,
     note: str | None = None,
     key: IdempotencyKey | None = None,
@@ -126,8 +128,9 @@ def run(
     outcomes are what would come now. `currency` is that of the store, which new products need. A line of a
     kind that `previews` names may have the `before` of its preview as `expected`. `counted_at` dates the counts
     that have no time of their own. A repeated call may give another time, and is still the same call.
+    With the `action_id` of an earlier batch, both are undone together.
 
-    Raises `RequestInvalid` for an unknown or closed location, `OperationNotAllowed` for one where the caller may not
+    Raises `RequestInvalid` for an unknown action or location, `OperationNotAllowed` for one where the caller may not
     work, and the errors of the database if no line was begun; with a key also `KeyReused` and `KeyInUse`.
     """
     if not 1 <= len(lines) <= MAX_LINES:
@@ -138,7 +141,8 @@ def run(
     digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
     if counted_at and kind in (COUNTS, PRODUCTS):
         _date_counts(read, counted_at)
-    batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
+    head = BatchLine(kind=kind, action_id=action_id, reference=reference, note=note, request_digest=digest)
+    batch = Batch(head, read, currency)
     with context.deadline(LEASE_S):
         for line in read:
             for location in KINDS[kind].locations_of(line):
@@ -167,6 +171,7 @@ def reprice(
     *,
     location: str | None = None,
     cursor: str | None = None,
+    action_id: UUID | None = None,
     reference: str | None = None,
     note: str | None = None,
     key: IdempotencyKey | None = None,
@@ -179,7 +184,7 @@ def reprice(
     """
     digest = _digest_of(reference, note, category, percent, cursor, *filter(None, [location]))
     location = location and locations.resolve_allowed(location, "location")
-    head = BatchLine(kind=PRICES, reference=reference, note=note, request_digest=digest)
+    head = BatchLine(kind=PRICES, action_id=action_id, reference=reference, note=note, request_digest=digest)
     with context.deadline(LEASE_S):
         recorded = [] if preview else _find_first_call(head, key)
         if recorded:  # the new prices are in the record: those of today may be the new ones already
@@ -258,6 +263,7 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     if is_new:
         head.batch_id, head.created_at = key.resource_id if key else uuid4(), clocks.now()
         head.created_by = callers.caller_name()
+        head.action_id = _choose_action(head)
     kind.plan([line for line in todo if not line.was_tried])
     _refuse_problems(todo)
     if not records.begin(batch, todo, is_new=is_new):
@@ -267,6 +273,21 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
         _restart_abandoned(batch)
     records.finish(batch, [batch.lines[line.number] for line in todo])
     return batch
+
+
+def _choose_action(head: BatchLine) -> UUID | None:
+    """Return the action of a new batch. It continues the one that it names only if the same person began that.
+
+    Otherwise somebody could hide a change in a colleague's action. Raises `RequestInvalid` for an unknown action.
+    """
+    action_id: UUID = head.batch_id
+    if head.action_id:
+        named = batch_rows.find_heads([head.action_id]).get(head.action_id)
+        if named is None:
+            raise field_error("action_id", "is not the `action_id` of an earlier batch")
+        if named.created_by == head.created_by:
+            action_id = named.action_id or named.batch_id
+    return action_id if upgrades.is_finished() else None
 
 
 def _restart_abandoned(batch: Batch) -> None:

@@ -52,6 +52,8 @@ class Sender:
         """Why the store has refused a row or a part of it, by the number of the row."""
         self.rows_sent = 0
         """How many rows are in the pieces that `run` has finished."""
+        self.action_id: UUID | None = None
+        """What undoes those pieces."""
         self._seen: Spool[list[dict[str, Any] | None]] = Spool()
         """For each piece, the values that the preview saw. They are kept on disk, as the rows are."""
 
@@ -118,7 +120,9 @@ class Sender:
         self.counts.clear()
         self.refusals.clear()
         for (piece, lines), seen in zip(imports.split(self.sheet), self._seen, strict=True):
-            for line, done in zip(lines, self._send(piece, self._read(lines, seen)).lines, strict=True):
+            batch = self._send(piece, self._read(lines, seen))
+            self.action_id = batch.head.action_id or batch.head.batch_id
+            for line, done in zip(lines, batch.lines, strict=True):
                 self._count(line, done)
                 on_row(line, done)
             on_piece(len(lines))
@@ -141,6 +145,7 @@ class Sender:
                 batch = runs.run(
                     kind,
                     given,
+                    action_id=self.action_id,
                     reference=self.plan.reference,
                     key=None if preview else runs.key_of(kind, self.plan.key_of(piece)),
                     preview=preview,

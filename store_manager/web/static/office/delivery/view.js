@@ -10,7 +10,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
-import { BATCH_TIMEOUT_MS, readUndone } from "../goods/batches.js";
+import { readUndone, sendBatch } from "../goods/batches.js";
 import { TallyView } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { icon } from "../icons.js";
@@ -23,11 +23,11 @@ const OF_INVOICE = / № .* \(\d{4}\)$/;
 const RECENT_MS = 7 * 24 * 3600 * 1000;
 
 /** @type {import("../goods/tally-view.js").Send} */
-const send = (lines, reference, key) =>
-  call("POST", "/batches/adjustments", {
-    key,
-    timeoutMs: BATCH_TIMEOUT_MS,
-    body: {
+const send = (lines, reference, key, action_id) =>
+  sendBatch(
+    "adjustments",
+    {
+      action_id,
       reference: reference.trim() || undefined,
       lines: lines.map(({ product, typed, location, cost }) => ({
         product_id: product.product_id,
@@ -37,7 +37,8 @@ const send = (lines, reference, key) =>
         reason: /** @type {const} */ ("RECEIVED"),
       })),
     },
-  });
+    { key },
+  );
 
 /** @param {import("../../ui/routes.js").Route} route */
 export function View({ parts: [part] }) {

@@ -14,6 +14,20 @@ const MAX_LISTED = 10;
 /** A batch of 100 lines may take the server's whole time limit. */
 export const BATCH_TIMEOUT_MS = 60000;
 
+/** Return the id that the next batch of the same action names, and that an undo takes. @param {Schema<"Batch">} batch */
+export const actionOf = (batch) => String(batch.action_id ?? batch.batch_id);
+
+/**
+ * Send or preview one batch. Each further batch of an action has the `actionOf` the one before as its `action_id`.
+ * @param {Schema<"BatchHead">["kind"]} kind
+ * @param {{ lines: object[], action_id?: string, reference?: string, note?: string }} body
+ * @param {{ key?: string, query?: Record<string, unknown> }} options @returns {Promise<Schema<"Batch">>}
+ */
+export function sendBatch(kind, body, options) {
+  const path = /** @type {"/batches/products"} */ (`/batches/${kind}`);
+  return call("POST", path, /** @type {any} */ ({ body, timeoutMs: BATCH_TIMEOUT_MS, ...options }));
+}
+
 /** Say why a line was refused. @param {unknown} problem */
 export function explainProblem(problem) {
   const known = /** @type {Schema<"Problem">} */ (problem);

@@ -24,7 +24,7 @@ import { costLabel, parseCost, parseUnits, priceUnitOf, showChange, showUnits, u
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @typedef {Line & { location?: string, cost?: string }} PlacedLine */
-/** @typedef {(lines: PlacedLine[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
+/** @typedef {(lines: PlacedLine[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
 
 const t = texts("goods");
 

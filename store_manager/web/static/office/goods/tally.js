@@ -5,17 +5,18 @@
 // response says what became of every line. So a reload or a lost response leads to the same request again.
 
 import { newKey, Refused, serverNow, Unanswered } from "../../ui/api.js";
+import { actionOf } from "./batches.js";
 import { parseUnits, unitsInput } from "./units.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Pick<Schema<"CompactProduct">, "product_id" | "name" | "sku" | "unit" | "options"> & { price_per?: number | null }} Item */
 /** @typedef {{ product: Item, typed: string, at: string, allowsShort?: boolean, problem?: Schema<"Problem"> }} Line */
-/** @typedef {{ key: string, ids: string[], request?: any }} Pending */
+/** @typedef {{ key: string, ids: string[], actionId?: string, request?: any }} Pending */
 /**
  * `extras` has what else was typed: a cost by its product's id, or a value of the whole list by its name.
  * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null }} Draft
  */
-/** @typedef {(lines: Line[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
+/** @typedef {(lines: Line[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
 /** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string, batch: Schema<"Batch"> }} Booked */
 
 export const MAX_BATCH_LINES = 100;
@@ -83,10 +84,12 @@ export class Tally {
    */
   async book(send, onBooked) {
     const tried = new Set();
+    /** @type {string | undefined} */
+    let actionId;
     for (;;) {
       const { lines, reference, pending: earlier } = this.draft;
       const waiting = lines.map((line) => line.product.product_id).filter((id) => !tried.has(id));
-      const pending = earlier ?? { key: newKey(), ids: waiting.slice(0, MAX_BATCH_LINES) };
+      const pending = earlier ?? { key: newKey(), ids: waiting.slice(0, MAX_BATCH_LINES), actionId };
       if (pending.ids.length === 0) {
         const kept = Object.entries(this.draft.extras).filter(([id]) =>
           lines.some((line) => line.product.product_id === id),
@@ -96,7 +99,7 @@ export class Tally {
       }
       this.#store({ pending });
       const sent = lines.filter((line) => pending.ids.includes(line.product.product_id));
-      const batch = await send(sent, reference, pending.key).catch((error) => {
+      const batch = await send(sent, reference, pending.key, pending.actionId).catch((error) => {
         if (error instanceof Refused && !earlier) {
           this.#store({ pending: null });
         }
@@ -108,6 +111,7 @@ export class Tally {
       if (this.draft.pending?.key !== pending.key) {
         return; // another tab has finished this request
       }
+      actionId = actionOf(batch);
       const results = sent.map((line, index) => ({
         line,
         result: batch.lines[index],

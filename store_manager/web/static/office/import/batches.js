@@ -2,6 +2,7 @@
 // be sent again after any interruption.
 
 import { call, Unanswered } from "../../ui/api.js";
+import { actionOf, sendBatch } from "../goods/batches.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Spreadsheet">} Sheet */
@@ -12,6 +13,7 @@ import { call, Unanswered } from "../../ui/api.js";
  * What becomes of the lines of a file. A file may have 100,000 rows, so only the first ones are kept.
  * @typedef {object} Outcomes
  * @property {Record<string, number>} counts
+ * @property {string} [actionId] What undoes them, once they are sent.
  * @property {Row[]} changed
  * @property {Row[]} refused
  * @property {string[]} [lostPromotions] Those that name a category which a product leaves.
@@ -58,7 +60,6 @@ async function untilKnown(request, onProgress) {
  * @param {Sheet & { note?: string }} sheet @param {{ preview?: Outcomes, countedAt?: string, onProgress: OnProgress }} options
  */
 export async function sendLines(sheet, { preview, countedAt, onProgress }) {
-  const path = /** @type {"/batches/products"} */ (`/batches/${sheet.batch}`);
   const seen = preview && COMPARED_BATCHES.includes(sheet.batch) ? preview.seen : [];
   const retried = new Set(sheet.retried);
   /** @type {Outcomes} */
@@ -72,10 +73,13 @@ export async function sendLines(sheet, { preview, countedAt, onProgress }) {
     }
     onProgress({ done: start, all: sheet.lines.length });
     const sent = lines.map(({ values }, place) => ({ expected: seen[index]?.[place], ...values }));
-    const body = /** @type {any} */ ({ reference: sheet.reference, note: sheet.note, lines: sent });
+    const body = { action_id: outcomes.actionId, reference: sheet.reference, note: sheet.note, lines: sent };
     const query = { counted_at: countedAt };
     const options = preview ? { query, key: `${sheet.key}-${index}` } : { query: { ...query, preview: true } };
-    const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
+    const batch = await untilKnown(() => sendBatch(sheet.batch, body, options), onProgress);
+    if (preview) {
+      outcomes.actionId = actionOf(batch);
+    }
     const lost = batch.lines.flatMap((line) => line.lost_promotions ?? []);
     outcomes.lostPromotions = [...new Set([...(outcomes.lostPromotions ?? []), ...lost])];
     if (batch.put_aside !== undefined) {

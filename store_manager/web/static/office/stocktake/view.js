@@ -6,7 +6,7 @@ import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { BATCH_TIMEOUT_MS, explainProblem } from "../goods/batches.js";
+import { BATCH_TIMEOUT_MS, explainProblem, sendBatch } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { MAX_BATCH_LINES } from "../goods/tally.js";
 import { TallyView } from "../goods/tally-view.js";
@@ -28,12 +28,8 @@ const countOf = ({ product, typed, at, location, allowsShort }) => ({
 });
 
 /** @type {Send} */
-const send = (lines, reference, key) =>
-  call("POST", "/batches/counts", {
-    key,
-    timeoutMs: BATCH_TIMEOUT_MS,
-    body: { reference: reference.trim() || undefined, lines: lines.map(countOf) },
-  });
+const send = (lines, reference, key, action_id) =>
+  sendBatch("counts", { action_id, reference: reference.trim() || undefined, lines: lines.map(countOf) }, { key });
 
 /** @param {PlacedLine[]} lines @param {boolean} allowsShort */
 async function preview(lines, allowsShort) {
