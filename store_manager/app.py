@@ -64,7 +64,7 @@ NAMESPACES = (
     swaps.ns,
     sales.ns,
     addresses.ns,
-    renamings.categories_ns,
+    *renamings.NAMESPACES.values(),
     copies.ns,
     batches.ns,
     spreadsheets.ns,

@@ -21,8 +21,8 @@ from store_manager.database.queries import BatchPart, Query, param, params, prep
 from store_manager.database.statements import STATEMENTS, Statement
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models import (
-    CategoryListing,
-    CategoryListingDirectory,
+    FacetListing,
+    FacetListingDirectory,
     OrderListing,
     OrderListingDirectory,
     OrdersByStatus,
@@ -156,7 +156,7 @@ def _prepare_walks(rows: type[Listing], **where: Any) -> dict[str, Query[Listing
 
 
 PRODUCTS = ListingTable(ProductListing, ProductListingDirectory, shards=8, is_popular=True)
-CATEGORIES = ListingTable(CategoryListing, CategoryListingDirectory, shards=8, is_dated=True)
+FACETS = ListingTable(FacetListing, FacetListingDirectory, shards=8, is_dated=True)
 USERS = ListingTable(UserListing, UserListingDirectory, shards=4)
 ORDERS = ListingTable(OrderListing, OrderListingDirectory, shards=8, is_popular=True)
 USER_ORDERS = ListingTable(UserOrderListing, UserOrderListingDirectory, shards=1)
@@ -300,6 +300,15 @@ def walk(
     if len(entries) == limit:
         return Walk(entries, entries[-1].position)
     return Walk(entries, None if cut_at is None else str(cut_at if oldest_first else days[-1]["day"]))
+
+
+def walk_together(table: ListingTable, scopes: list[str], *, after: str, before: str, limit: int) -> Walk:
+    """Return up to `limit` entries of several scopes, newest first and each once. It is one `walk` for each scope."""
+    walks = [walk(table, scope, after=after, before=before, limit=limit) for scope in scopes]
+    known_until = max((one.next for one in walks if one.next), default=None)
+    found = {entry for one in walks for entry in one.entries if entry.position >= (known_until or BEFORE_ALL)}
+    entries = sorted(found, reverse=True)
+    return Walk(entries[:limit], entries[limit - 1].position if len(entries) > limit else known_until)
 
 
 def _recall_days(table: ListingTable, scope: str, limit: int) -> list[dict[str, Any]]:

@@ -1,4 +1,4 @@
-"""The small indexes of the catalogue: retired and former SKUs, the packs of a product, and the categories."""
+"""The small indexes of the catalogue: retired and former SKUs, the packs of a product, and the names of facets."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from store_manager.dao.indexes import IndexRow, IndexTable
 from store_manager.dao.listings import ALL
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.database.queries import param, prepare
-from store_manager.models.products import CategoryName, ProductLookup
+from store_manager.models.products import FacetName, ProductLookup
+from store_manager.models.shop import CATEGORY
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -20,7 +21,7 @@ RETIRED_SKU, FORMER_SKU, PACK_OF = "retired sku", "former sku", "pack of"
 
 
 class _NameTable(IndexTable):
-    """All products of a category share one row, so none of them removes it."""
+    """All products with a name share one row, so none of them removes it."""
 
     keeps_rows = True
 
@@ -31,10 +32,10 @@ class _NameTable(IndexTable):
 
 
 TABLE = IndexTable(ProductLookup, is_dated=True)
-CATEGORY_NAMES = _NameTable(CategoryName)
+FACET_NAMES = _NameTable(FacetName)
 
 _FIND = prepare(ProductLookup.objects.filter(kind=param(), value__in=param("wanted")).only(["key"]))
-_LIST_CATEGORIES = prepare(CategoryName.objects.filter(scope=ALL, category__gt=param("after")).limit(param()))
+_LIST_NAMES = prepare(FacetName.objects.filter(scope=param(), category__gt=param("after")).limit(param()))
 
 
 def row_of(kind: str, value: str, product_id: UUID) -> IndexRow:
@@ -42,9 +43,18 @@ def row_of(kind: str, value: str, product_id: UUID) -> IndexRow:
     return IndexRow(TABLE, (kind, value, product_id, product_id))
 
 
-def row_of_category(normalized: str, product_id: UUID) -> IndexRow:
-    """Return the row that lists the category of a product."""
-    return IndexRow(CATEGORY_NAMES, (ALL, normalized, product_id))
+def row_of_name(facet: str, key: str, product_id: UUID) -> IndexRow:
+    """Return the row that lists a name of a product."""
+    return IndexRow(FACET_NAMES, (_scope_of_names(facet), key, product_id))
+
+
+def listing_scope_of(facet: str, key: str) -> str:
+    """Return where the products with a name are listed. A key has no small letters, so no two facets share a scope."""
+    return key if facet == CATEGORY else f"{facet}:{key}"
+
+
+def _scope_of_names(facet: str) -> str:
+    return ALL if facet == CATEGORY else facet
 
 
 def find(kind: str, values: Iterable[str]) -> list[UUID]:
@@ -55,9 +65,9 @@ def find(kind: str, values: Iterable[str]) -> list[UUID]:
     return [row["key"] for some in chunks.split(values, MAX_KEYS) for row in _FIND.rows(kind=kind, wanted=some)]
 
 
-def list_categories(*, after: str, limit: int) -> list[CategoryName]:
-    """Return the next categories that have ever had a product, in alphabetical order.
+def list_names(facet: str, *, after: str, limit: int) -> list[FacetName]:
+    """Return the next names of a facet that a product has ever had, in alphabetical order.
 
     Consistency: the read level. Idempotent. Partition: (scope).
     """
-    return list(_LIST_CATEGORIES.all(after=after, limit=limit))
+    return list(_LIST_NAMES.all(scope=_scope_of_names(facet), after=after, limit=limit))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
-    "products": ("The products, also in bulk for a till", ("products", "categories", "catalogue")),
+    "products": ("The products, also in bulk for a till", ("products", "categories", "brands", "tags", "catalogue")),
     "stocks": ("Units on hand, reserved and available, and their movements", ("stocks",)),
     "orders": ("Orders, from reservation to hand-over", ("orders", "addresses")),
     "sales": ("Sales in one request, exchanges, returns and receipts", ("sales", "receipts")),

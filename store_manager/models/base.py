@@ -142,8 +142,9 @@ class StoreModel(Model, metaclass=_ModelType):
     @classmethod
     def from_row(cls, row: dict[str, Any]) -> Self:
         """Return a row of the driver as an instance, which takes the dict over; it has the columns that were read."""
-        if cls._db_map:
-            row = {cls._db_map.get(name, name): value for name, value in row.items()}
+        for stored_as, name in cls._db_map.items():
+            if stored_as in row:
+                row[name] = row.pop(stored_as)
         for name, convert in cls._converters.items():
             if row.get(name) is not None or (name not in cls.__keeps_null__ and name in row):
                 row[name] = convert(row[name])

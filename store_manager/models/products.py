@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 
 UNITS = ("g", "ml", "mm")
 USUAL_PRICE_PER = 1000
+MAX_TAGS = 20
+MAX_TAG_LENGTH = 64
 
 _PRICE: dict[str, Any] = {"minimum": 0, "maximum": 1_000_000_000}
 _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
@@ -63,7 +65,9 @@ class Product(UniqueModel):
     __table_name__ = "products"
     __options__ = QUICK_READ_OPTIONS
     __written_by__ = "store_manager.services.catalogue.products"
-    __keeps_null__ = frozenset({"options", "option_names", "barcodes", "former_skus", "requested_claims", *BY_LOCATION})
+    __keeps_null__ = frozenset(
+        {"options", "option_names", "barcodes", "former_skus", "tags", "requested_claims", *BY_LOCATION}
+    )
 
     product_id = shown(columns.UUID(partition_key=True), "The product's id")
     sku = writable(
@@ -203,6 +207,14 @@ class Product(UniqueModel):
         "Its earlier SKUs, whose labels still scan unless another product has that SKU",
         is_detail=True,
     )
+    brand = writable(
+        columns.Text(), "Its brand or publisher", example="Lumo", is_detail=True, **_NAME | {"maxLength": 64}
+    )
+    tags = writable(
+        FrozenList(columns.Text(), default=None, db_field="free_tags"),  # `tags` would be a late column
+        "Free words by which it is found and grouped, such as a season or an author",
+        is_detail=True,
+    )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""
     requested_claims = hidden(columns.List(columns.List(columns.Text), default=None))
@@ -327,40 +339,42 @@ class LowStock(StoreModel):
     key = columns.UUID()
 
 
-class CategoryListing(Listing):
-    """The products of one category, newest first. Serves: `GET /products?category=`.
+class FacetListing(Listing):
+    """The products of one category, brand, tag or supplier, newest first. Serves: `GET /products?category=`.
 
-    Scope: the normalized form of the category. Versions up to 1.5.0 also wrote a row under the category as it was
-    typed, which nothing reads.
+    Scope: the key of a category, or another facet and its key, as in `brand:LUMO`. Versions up to 1.5.0 also wrote a
+    row under the category as it was typed, which nothing reads.
 
-    Partition size: 1/8 of a day's new products in the category, one row each.
+    Partition size: 1/8 of a day's new products with the name, one row each.
     """
 
     __table_name__ = "category_listing"
 
 
-class CategoryListingDirectory(ListingDirectory):
+class FacetListingDirectory(ListingDirectory):
     """Which buckets `category_listing` has. Serves: pages of it. Scope: as there.
 
-    Partition size: at most 8 rows for each day with new products in the category.
+    Partition size: at most 8 rows for each day with new products of the scope.
     """
 
     __table_name__ = "category_listing_directory"
 
 
-class CategoryName(StoreModel):
-    """The categories that have ever had a product. Serves: `GET /categories`. Scope `all`.
+class FacetName(StoreModel):
+    """The names of a facet that a product has ever had. Serves: `GET /categories`, `/brands` and `/tags`.
 
-    Plain, idempotent writes. A row stays when its category is emptied, so readers look for a product of it.
+    Scope: the facet, or `all` for the categories.
 
-    Partition size: 1 short row for each category.
+    Plain, idempotent writes. A row stays when its last product leaves, so readers look for a product of it.
+
+    Partition size: 1 short row for each name.
     """
 
     __table_name__ = "category_names"
 
     scope = columns.Text(partition_key=True)
     category = columns.Text(primary_key=True)
-    """Its normalized form."""
+    """The key of the name, in any facet."""
     key = columns.UUID()
     """The product that joined it last."""
 

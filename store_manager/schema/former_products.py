@@ -71,7 +71,7 @@ def complete_indexes(found: Iterable[Product]) -> None:
     rows: list[index_rows.IndexRow] = []
     for product in filter(products.INDEXED.can_check, found):
         has_new_terms = product.options or product.supplier_sku
-        for table in (None,) if has_new_terms else (product_lookup_rows.TABLE, product_lookup_rows.CATEGORY_NAMES):
+        for table in (None,) if has_new_terms else (product_lookup_rows.TABLE, product_lookup_rows.FACET_NAMES):
             rows += products.INDEXED.rows_of(product, table)
     for _, own in groupby(index_rows.find_missing(rows), key=lambda row: row.key):
         indexed_resources.restore(list(own))

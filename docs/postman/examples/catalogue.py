@@ -30,6 +30,8 @@ PRODUCTS = (
     Example("retire_product", MUG),
     Example("restore_product", MUG),
     Example("list_categories"),
+    Example("list_brands"),
+    Example("list_tags"),
     Example("rename_category", body={"from": "Dishes", "to": "Tableware"}),
     Example("read_catalogue", query={"limit": "2"}),
     Example("check_availability", body={"product_ids": [TEA]}),

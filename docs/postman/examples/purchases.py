@@ -14,6 +14,7 @@ PURCHASES = (
     Example("change_supplier", body={"name": "Leaf Imports", "lead_days": 3}, saves={"supplier_name": "answer.name"}),
     Example("get_supplier"),
     Example("list_suppliers", query={"limit": "2"}),
+    Example("list_supplier_names"),
     Example("set_supplier_match", body={"supplier": SUPPLIER, "code": "LF-1007", "product_id": TEA, "case_size": 6}),
     Example("list_supplier_matches", query={"supplier": SUPPLIER}),
     Example("forget_supplier_match", query={"supplier": SUPPLIER, "code": "LF-1007"}),

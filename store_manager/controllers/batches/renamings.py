@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.controllers.catalogue.products import categories_ns
+from store_manager.controllers.catalogue.facets import NAMESPACES
 from store_manager.controllers.customers.users import ns as users_ns
 from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.access import require_price_change
@@ -18,6 +18,7 @@ from store_manager.models.shop import CATEGORY, CUSTOMER_GROUP
 from store_manager.models.users import MAX_GROUP_LENGTH
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.batches import renamings
+from store_manager.services.shop import facets
 from store_manager.services.shop.former_names import Renaming
 
 if TYPE_CHECKING:
@@ -25,7 +26,9 @@ if TYPE_CHECKING:
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-__all__ = ["categories_ns"]  # the namespace of all calls on categories, this one included
+__all__ = ["NAMESPACES"]  # the namespaces of all calls on categories, brands and tags, these included
+
+categories_ns = NAMESPACES[facets.CATEGORY]
 
 RENAMING = Representation(
     "Renaming",

@@ -15,7 +15,7 @@ from store_manager.http.representations import Fields, fields_on_create, given_f
 from store_manager.models import Product
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET, exposure_of
-from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED
+from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED, MAX_TAG_LENGTH, MAX_TAGS
 from store_manager.services.text import normalization
 
 MAX_BARCODES = 20
@@ -61,7 +61,7 @@ NAMED_PRODUCTS: Fields = {
 """The filters by which a list is limited to some products."""
 
 
-class _BarcodeList(restx.List):
+class _DetailList(restx.List):
     def schema(self) -> dict[str, Any]:
         """Return the list as Swagger documents it."""
         return {**super().schema(), "x-nullable": True, **RARELY_SET}
@@ -74,7 +74,10 @@ def _field_of(name: str) -> restx.Raw:
     if name == "barcodes":
         item = given_field(Product.column("barcode"))
         item.attribute = None
-        return _BarcodeList(item, max_items=MAX_BARCODES, nullable=True, description=mark.description)
+        return _DetailList(item, max_items=MAX_BARCODES, nullable=True, description=mark.description)
+    if name == "tags":
+        item = TextField(example="Autumn", limits={"minLength": 1, "maxLength": MAX_TAG_LENGTH, "format": "code"})
+        return _DetailList(item, max_items=MAX_TAGS, nullable=True, description=mark.description)
     marked: dict[str, Any] = {"description": mark.description, "example": mark.example, "limits": mark.limits}
     if name == "options":
         return OptionsField(nullable=True, **marked)

@@ -17,8 +17,8 @@ from store_manager.dao.indexes import IndexRow, IndexTable
 from store_manager.dao.scans import ScanPage
 from store_manager.maintenance.audit.checksums import Checksums, Subtraction
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
-from store_manager.services.catalogue import products
 from store_manager.services.indexes import indexed_resources
+from store_manager.services.shop import facets
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
 if TYPE_CHECKING:
@@ -199,7 +199,8 @@ def _is_typed_category(row: IndexRow) -> bool:
     No reader looks there, so the row does no harm, whatever has become of the product.
     """
     scope = row.values[0]
-    return row.table is listing_rows.CATEGORIES and scope != products.scope_of_category(scope)
+    is_of_category = row.table is listing_rows.FACETS and scope.partition(":")[0] not in facets.FACETS
+    return is_of_category and scope != facets.key_of(scope)
 
 
 class BucketCheck(Check[Any, listing_rows.Partition]):

@@ -46,7 +46,7 @@ OWNER_COLUMNS = {CLAIMS: "holder_id"} | {
     index.table.name: index.table.model.column(index.table.columns[-1]).db_field_name
     for holders, _ in RESOURCES.values()
     for index in holders.resource.indexed.indexes
-    if index.table is not product_lookup_rows.CATEGORY_NAMES
+    if index.table is not product_lookup_rows.FACET_NAMES
 }
 """The tables whose rows each belong to one product or customer, and the column that has its id."""
 

@@ -23,10 +23,10 @@ FIELDS: dict[str, tuple[str, ...]] = {
     "list_events": ("after", "since", "limit"),
     # The catalogue. `search` is missing, because it also finds the codes of suppliers.
     "read_catalogue": (*_PAGE, "since"),
-    "list_products": (*_PAGE, *_NAMED_PRODUCTS, "barcode", "category", "family", "pack_of"),
+    "list_products": (*_PAGE, *_NAMED_PRODUCTS, "barcode", "category", "brand", "tag", "family", "pack_of"),
     "get_product": (),
     "get_photo": (),
-    "list_categories": _PAGE,
+    **dict.fromkeys(("list_categories", "list_brands", "list_tags"), (*_PAGE, "search")),
     "list_promotions": ("barcode",),
     "get_promotion": (),
     "list_locations": (),

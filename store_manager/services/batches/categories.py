@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, selections
 from store_manager.services.requests.paging import Page
 from store_manager.services.text.normalization import normalize_category, normalize_code
 
@@ -42,8 +42,9 @@ def _resolve(category: str, limit: int) -> str:
 
 
 def _read_pages(category: str, limit: int, cursor: str | None) -> Iterator[Page[Product]]:
+    selection = selections.select({"category": category})
     while True:
-        page = products.find_page(limit=limit, cursor=cursor, category=category)
+        page = products.find_page(limit=limit, cursor=cursor, selection=selection)
         yield page
         if (cursor := page.next) is None:
             return

@@ -30,7 +30,7 @@ from store_manager.services.batches.lines import VALUES, Line
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
 from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.shop import former_names, locations, promotions, shop
+from store_manager.services.shop import facets, former_names, locations, promotions, shop
 from store_manager.services.shop.former_names import Renaming
 from store_manager.services.system import leases, upgrades
 from store_manager.services.text import normalization
@@ -90,7 +90,7 @@ _MEMBERS = {
         "category",
         products.PRODUCTS,
         "category",
-        lambda name: partial(listing_rows.walk, listing_rows.CATEGORIES, products.scope_of_category(name)),
+        lambda name: partial(listing_rows.walk, listing_rows.FACETS, facets.key_of(name)),
     ),
     CUSTOMER_GROUP: _Members(
         "customer group",

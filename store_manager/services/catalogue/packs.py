@@ -49,7 +49,7 @@ def find_for_sale(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
 
     A pack has the tax class, the cost and the `tracked` of its base, and counts as retired with it.
     """
-    found = shop.name_categories(product_rows.find_many(product_ids))
+    found = shop.follow_renamings(product_rows.find_many(product_ids))
     packs = [product for product in found.values() if product.pack_of]
     if missing := {pack.pack_of for pack in packs} - found.keys():
         found |= product_rows.find_many(missing)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import nullcontext
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
@@ -29,18 +28,26 @@ from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.products import Product
 from store_manager.models.valuations import PRODUCT_SOURCE
-from store_manager.services.catalogue import former_skus, low_stock, ordered_products, packs, rules, sample_products
+from store_manager.services.catalogue import (
+    former_skus,
+    low_stock,
+    ordered_products,
+    packs,
+    rules,
+    sample_products,
+    selections,
+)
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
-from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.shop import currencies, kits, shop
+from store_manager.services.requests.paging import MAX_PORTION, Page, read_page
+from store_manager.services.shop import currencies, facets, kits, shop
 from store_manager.services.text import barcodes, normalization, words
 from store_manager.services.unique_values import creation, lookups, row_changes, several_claims
 from store_manager.services.unique_values.columns import ClaimKey, UniqueColumn
 from store_manager.services.unique_values.resources import UniqueResource, declare_indexed
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Iterator
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
@@ -78,24 +85,28 @@ def _lookups_of(product: Product) -> list[index_rows.IndexRow]:
     return []
 
 
-def _category_scopes_of(product: Product) -> list[str]:
-    return [] if product.category is None else [scope_of_category(product.category)]
+def _list_facet_keys(product: Product) -> list[tuple[str, str]]:
+    return [(name, key) for name, facet in facets.FACETS.items() for key in facet.keys_of(product)]
 
 
-def _category_names_of(product: Product) -> list[index_rows.IndexRow]:
-    return [product_lookup_rows.row_of_category(name, product.product_id) for name in _category_scopes_of(product)]
+def _facet_scopes_of(product: Product) -> list[str]:
+    return [product_lookup_rows.listing_scope_of(facet, key) for facet, key in _list_facet_keys(product)]
+
+
+def _facet_names_of(product: Product) -> list[index_rows.IndexRow]:
+    return [product_lookup_rows.row_of_name(facet, key, product.product_id) for facet, key in _list_facet_keys(product)]
 
 
 INDEXED = declare_indexed(Product, product_rows)
 INDEXED.listing(listing_rows.PRODUCTS, lambda _: [listing_rows.ALL])
-INDEXED.listing(listing_rows.CATEGORIES, _category_scopes_of)
+INDEXED.listing(listing_rows.FACETS, _facet_scopes_of)
 INDEXED.index(product_lookup_rows.TABLE, _lookups_of, of_unlisted=True)
 INDEXED.index(product_lookup_rows.TABLE, former_skus.rows_of, columns=("former_skus",))
-INDEXED.index(product_lookup_rows.CATEGORY_NAMES, _category_names_of, is_exact=False)
+INDEXED.index(product_lookup_rows.FACET_NAMES, _facet_names_of, is_exact=False)
 SEARCH = Search(
     "product",
     INDEXED,
-    names=("name", "category", "options"),
+    names=("name", "category", "options", "brand", "tags"),
     codes=dict.fromkeys(("sku", "barcode", "supplier_sku"), words.words_of_code),
     exact={
         "sku": lambda text: [normalization.normalize_code(text)],
@@ -191,11 +202,6 @@ PRODUCTS = _Products()
 _UNUSED_PRODUCTS = _UnusedProducts()
 
 
-def scope_of_category(category: str) -> str:
-    """Return where the products of a category are listed: under its normalized form, unless that is empty."""
-    return normalization.normalize_category(category) or category
-
-
 def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = None) -> Product:
     """Create a product.
 
@@ -230,41 +236,45 @@ def find_page(
     search: str | None = None,
     sku: str | None = None,
     barcode: str | None = None,
-    category: str | None = None,
+    selection: selections.Selection = selections.ALL,
     family: str | None = None,
     skus: list[str] | None = None,
     ids: list[UUID] | None = None,
     pack_of: UUID | None = None,
 ) -> Page[Product]:
-    """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by category and search text.
+    """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by facets and search text.
 
     The products of `skus`, `ids` or `pack_of` come on one page. A pack is left out while its base is retired.
     Several products have one SKU only if version 0.1.0 told them apart by letter case or spaces.
     """
     naming = {"sku": sku, "barcode": barcode, "skus": skus, "ids": ids, "pack_of": pack_of}
     if unique := [name for name, value in naming.items() if value is not None]:
-        if len(unique) > 1 or search is not None or category is not None or family is not None:
+        if len(unique) > 1 or search is not None or selection or family is not None:
             message = "can't be combined with other filters: use it alone, or `category` and `search`"
             raise RequestInvalid("These filters can't be combined.", [FieldError(name, message) for name in unique])
         ids = packs.list_of([pack_of]) if pack_of else ids
         found = _find_several(skus or (), ids or ()) if sku is None and barcode is None else _find_by_code(sku, barcode)
         return Page(packs.drop_unsellable(found), None)
-    category_scope = None if category is None else scope_of_category(category)
 
     def keep(product: Product) -> bool:
         if family and normalization.normalize_code(family) != normalization.normalize_code(product.family or ""):
             return False
-        return is_on_sale(product) and (category_scope is None or category_scope in _category_scopes_of(product))
+        return is_on_sale(product) and selection.matches(product)
 
     search = family if search is None else search
     if search is not None:
-        page = SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
+        page = SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=selection.search_words)
         return Page(packs.drop_unsellable(page.items), page.next)
-    if category_scope is None:
-        walk = partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL)
-    else:
-        walk = partial(listing_rows.walk, listing_rows.CATEGORIES, category_scope)
-    return read_page(walk, read_for_lists, cursor=cursor, limit=limit, keep=keep)
+    return read_page(selection.choose_walk(), read_for_lists, cursor=cursor, limit=limit, keep=keep)
+
+
+def read_selected(selection: selections.Selection) -> Iterator[list[Product]]:
+    """Yield all products on sale of a selection, newest first, up to 200 at a time. A portion may be empty."""
+    page = find_page(limit=MAX_PORTION, cursor=None, selection=selection)
+    yield page.items
+    while page.next:
+        page = find_page(limit=MAX_PORTION, cursor=page.next, selection=selection)
+        yield page.items
 
 
 def read_for_lists(product_ids: list[UUID]) -> dict[UUID, Product]:
@@ -377,8 +387,7 @@ def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:
             return product
         if product is None or product.state != ResourceState.RETIRED:
             return get(product_id)
-        category = shop.read().category_of(product)  # it may have been renamed since
-        renamed = {} if category == product.category else {"category": category}
+        renamed = shop.read().find_renamed(product)
         values = {**renamed, **(changes or {}), "state": ResourceState.ACTIVE}
         shop.require_known({"tax_class": product.tax_class} | values)
         kits.require_unused_codes(product.replace(**values), product)

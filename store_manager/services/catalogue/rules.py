@@ -9,7 +9,8 @@ from store_manager.models.locations import MAIN
 from store_manager.models.products import BY_LOCATION, FIXED, USUAL_PRICE_PER
 from store_manager.money import round_amount
 from store_manager.services.catalogue import packs
-from store_manager.services.shop import kits, locations
+from store_manager.services.shop import facets, kits, locations
+from store_manager.services.system import upgrades
 from store_manager.services.text import normalization, words
 
 if TYPE_CHECKING:
@@ -19,8 +20,9 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
 
 _SALE = ("sale_price", "sale_from", "sale_until")
+_GROUPING = ("category", "brand", "tags", "family")
 _BUYING = ("supplier", "supplier_sku", "pack_size", "purchase_cost")
-_OF_THE_CHAIN = ("price", *_SALE, "open_price", "tax_class", "category", "family", "cost", "tracked", *_BUYING)
+_OF_THE_CHAIN = ("price", *_SALE, "open_price", "tax_class", *_GROUPING, "cost", "tracked", *_BUYING)
 """The values that decide, at every location, how a product is bought and sold, and what its stock is worth."""
 
 _CLEARED_WITH = {
@@ -39,6 +41,8 @@ def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
     for name, dependents in _CLEARED_WITH.items():
         if name in values and values[name] is None:
             implied |= dict.fromkeys(dependents)
+    if values.get("tags"):
+        values = values | facets.TAG.values_for(values["tags"])
     return implied | {name: None if value == [] else value for name, value in values.items()}
 
 
@@ -46,8 +50,10 @@ def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other, or hide a kit.
 
     Raises `OperationNotAllowed` for a price or a reorder level at a location where the caller may not work, or for a
-    change of the whole chain.
+    change of the whole chain. Raises `UpgradeUnfinished` for a brand or a tag.
     """
+    if product.brand or product.tags:
+        upgrades.require_finished("A brand or a tag")
     _require_known_locations(product, before)
     _require_allowed_locations(product, before)
     errors = _list_errors(product, before)

@@ -32,7 +32,8 @@ from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.requests.paging import MAX_PORTION, Page, decode_cursor, encode_cursor
-from store_manager.services.text import normalization, words
+from store_manager.services.shop import facets
+from store_manager.services.text import words
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -50,7 +51,7 @@ _CURSOR = re.compile("[0-9a-f]{32}")
 
 def normalize_name(name: str) -> str:
     """Return a name in the form in which two are compared: capitals, accents and surplus spaces make no difference."""
-    return normalization.normalize_category(name) or name
+    return facets.key_of(name)
 
 
 def id_of(name: str) -> UUID:
@@ -138,7 +139,7 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, reti
         raise field_error("cursor", "is not a valid cursor; use the `next` value of the previous page")
     entries = supplier_rows.list_after(normalize_name(last.name) if last else "")
     typed = None if search is None else words.words_of(search)
-    wanted = [entry for entry in entries if typed is None or _has_words(entry.position, typed)]
+    wanted = [entry for entry in entries if typed is None or words.has_beginnings(entry.position, typed)]
     items: list[Supplier] = []
     size = min(limit + 1, MAX_PORTION)
     for some in (wanted[start : start + size] for start in range(0, len(wanted), size)):
@@ -148,11 +149,6 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, reti
         if len(items) > limit:
             return Page(items[:limit], encode_cursor(items[limit - 1].supplier_id.hex))
     return Page(items, None)
-
-
-def _has_words(name: str, typed: list[str]) -> bool:
-    of_name = words.words_of(name)
-    return bool(typed) and all(any(word.startswith(one.rstrip(words.END)) for word in of_name) for one in typed)
 
 
 def change(supplier_id: UUID, changes: dict[str, Any], version: int | None) -> Supplier:

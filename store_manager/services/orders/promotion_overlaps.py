@@ -19,7 +19,7 @@ from store_manager.models.shop import GROUP, SPEND, TIERS
 from store_manager.models.text_enums import TextEnum
 from store_manager.models.users import User
 from store_manager.money import ZERO
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, selections
 from store_manager.services.orders import baskets
 from store_manager.services.orders.promotion_lines import Asked
 from store_manager.services.shop import locations, promotions, savings, shop
@@ -179,7 +179,7 @@ class _Search:
         for family in goods.families:
             yield from self._read(family=family)
         for category in goods.categories if has_categories else ():
-            yield from self._read(category=category)
+            yield from self._read(selection=selections.select({"category": category}))
         if not _keys_of(goods):
             yield from self._read()
 

@@ -104,7 +104,7 @@ def _price_anew(
     if not agreement.has_offers(asked):
         lines, terms = promotion_lines.remove(lines, terms)
         return baskets.price_with_offers(lines, terms, head.currency, None, promise)
-    sold = shop.name_categories(product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}))
+    sold = shop.follow_renamings(product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}))
     settings = promotion_lines.settings_of(order)
     running = promotion_lines.find_running(asked, settings, head.created_at, order.location, promise)
     offering = Offering(settings, sold, running, groups, promise, given, asked is not None)

@@ -65,11 +65,11 @@ def catch_up_with(rows: Iterable[UniqueModel]) -> None:
         read()
 
 
-def name_categories(found: Mapping[UUID, Product]) -> dict[UUID, Product]:
-    """Return products with the names by which the offers know their categories. The results must not be stored."""
-    catch_up_with(product for product in found.values() if product.category)
-    names = {key: current().category_of(product) for key, product in found.items()}
-    return {key: one if names[key] == one.category else one.replace(category=names[key]) for key, one in found.items()}
+def follow_renamings(found: Mapping[UUID, Product]) -> dict[UUID, Product]:
+    """Return products with the names by which the offers know them. The results must not be stored."""
+    catch_up_with(product for product in found.values() if product.category or product.brand or product.tags)
+    renamed = {key: current().find_renamed(product) for key, product in found.items()}
+    return {key: one.replace(**renamed[key]) if renamed[key] else one for key, one in found.items()}
 
 
 def _with_renamings(settings: Shop) -> Shop:

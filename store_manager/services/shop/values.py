@@ -13,8 +13,8 @@ from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.quotes import USUAL_DAYS
-from store_manager.models.shop import CATEGORY, LoyaltyRule, Promotion, SavedDiscount
-from store_manager.services.shop import former_names, savings, tax_parts
+from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount
+from store_manager.services.shop import facets, former_names, savings, tax_parts
 from store_manager.services.shop.former_names import Renaming
 from store_manager.services.text import addresses, normalization, scale_labels
 
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
 
     from store_manager.models import Product, User
+    from store_manager.services.shop.facets import Facet
 
 
 @dataclass
@@ -199,9 +200,25 @@ class Shop(JsonValue):
         """The renamings that have not ended."""
         return [one for one in self.renamings if one.ended_at is None]
 
+    def names_of(self, facet: Facet, product: Product) -> list[str]:
+        """Return today's names of a product in a facet. An archived product has stored the names of its time."""
+        stored = facet.names_of(product)
+        if not self.renamings:
+            return stored
+        followed = (former_names.follow(self.renamings, facet.name, name, product.updated_at) for name in stored)
+        return facets.drop_repeated(filter(None, followed))
+
+    def find_renamed(self, product: Product) -> dict[str, Any]:
+        """Return the columns of a product that renamings have outdated, with today's values."""
+        renamed: dict[str, Any] = {}
+        for facet in facets.OF_GOODS if self.renamings else ():
+            if (names := self.names_of(facet, product)) != facet.names_of(product):
+                renamed |= facet.values_for(names)
+        return renamed
+
     def category_of(self, product: Product) -> str | None:
-        """Return today's name of a product's category. An archived product has the name of its time."""
-        return former_names.follow(self.renamings, CATEGORY, product.category, product.updated_at)
+        """Return today's name of a product's category."""
+        return next(iter(self.names_of(facets.CATEGORY, product)), None)
 
     def list_amounts(self) -> Iterator[tuple[str, Decimal | None]]:
         """Yield each amount of money, apart from the cash step, with the name of its setting."""

@@ -92,6 +92,12 @@ def words_of(text: str) -> list[str]:
     return [word for word in dict.fromkeys(words) if word]
 
 
+def has_beginnings(text: str, typed: list[str]) -> bool:
+    """Tell whether each of the typed words, at least one, begins a word of a text."""
+    of_text = words_of(text)
+    return bool(typed) and all(any(word.startswith(one.rstrip(END)) for word in of_text) for one in typed)
+
+
 def words_of_code(text: str) -> list[str]:
     """Return the words by which a code is found: those of a name, also without their signs and split at them."""
     words = words_of(text)

@@ -140,7 +140,7 @@ def test_products_are_listed_newest_first_and_a_cursor_goes_on() -> None:
 def full_days(database: Database) -> tuple[str, list[UUID]]:
     """A category that has something in every shard of three days: its name, and the keys, oldest first."""
     assert database.session is not None  # the keyspace has its tables
-    table, scope = listing_rows.CATEGORIES, shops.new_key()
+    table, scope = listing_rows.FACETS, shops.new_key()
     keys = [UUID(int=number) for number in range(3 * table.shards)]
     for key in keys:
         index_rows.add([table.row(scope, key, FIRST_DAY + timedelta(days=key.int // table.shards, hours=key.int))])
@@ -152,7 +152,7 @@ def full_days(database: Database) -> tuple[str, list[UUID]]:
 def test_pages_of_any_size_go_on_over_days_that_have_every_shard(
     full_days: tuple[str, list[UUID]], limit: int, *, oldest_first: bool
 ) -> None:
-    table, (scope, keys) = listing_rows.CATEGORIES, full_days
+    table, (scope, keys) = listing_rows.FACETS, full_days
     seen, start = [], {}
     for _ in range(2 * len(keys)):
         walk = listing_rows.walk(table, scope, **start, limit=limit, oldest_first=oldest_first)
@@ -182,7 +182,7 @@ def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_
     remove = index_rows.remove
 
     def come_back_first(*args: Any, **options: Any) -> None:
-        if args[0][0].table is listing_rows.CATEGORIES:
+        if args[0][0].table is listing_rows.FACETS:
             monkeypatch.setattr(index_rows, "remove", remove)
             products.change(product.product_id, {"category": old}, None)
         remove(*args, **options)
@@ -343,7 +343,7 @@ def test_a_claim_is_held_by_whoever_it_names() -> None:
 def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements() -> None:
     scope, first = shops.new_key().upper(), datetime(2020, 1, 1, tzinfo=UTC)
     days = [(first + timedelta(days=number)).date() for number in range(700)]
-    run_batch(listing_rows.CATEGORIES.announce.part(scope=scope, day=day, shard=0) for day in days)
+    run_batch(listing_rows.FACETS.announce.part(scope=scope, day=day, shard=0) for day in days)
     with counted() as used:
         page = products.find_page(limit=5, cursor=None, category=scope)
     assert (page.items, page.next) == ([], None)
@@ -352,7 +352,7 @@ def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements(
 
 def test_a_page_is_empty_only_when_nothing_is_left() -> None:
     """However few match, and however short the page is."""
-    table, scope = listing_rows.CATEGORIES, shops.new_key()
+    table, scope = listing_rows.FACETS, shops.new_key()
     keys = [UUID(int=number) for number in range(120)]
     index_rows.add([table.row(scope, key, FIRST_DAY) for key in keys])
     for wanted in ({keys[0]}, set()):
@@ -372,11 +372,9 @@ def test_days_without_products_are_not_asked() -> None:
     """A sparse listing is read through its directory: years without rows cost nothing."""
     scope = shops.new_key()
     for year in (2001, 2013, 2026):
-        index_rows.add(
-            [listing_rows.CATEGORIES.row(scope, uuid4(), datetime(year, 5, 5, tzinfo=UTC).replace(tzinfo=None))]
-        )
+        index_rows.add([listing_rows.FACETS.row(scope, uuid4(), datetime(year, 5, 5, tzinfo=UTC).replace(tzinfo=None))])
     with counted() as stats:
-        found = listing_rows.walk(listing_rows.CATEGORIES, scope, limit=10)
+        found = listing_rows.walk(listing_rows.FACETS, scope, limit=10)
     assert len(found.entries) == 3
     assert stats.statements == 2, "the directory, and the three days"
 
@@ -385,7 +383,7 @@ def test_a_bucket_is_announced_in_each_keyspace_that_this_process_uses(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """What one keyspace's directory knows, another's does not."""
-    row = listing_rows.CATEGORIES.row(shops.new_key(), uuid4(), clocks.now())
+    row = listing_rows.FACETS.row(shops.new_key(), uuid4(), clocks.now())
     sent: list[Any] = []
     monkeypatch.setattr(index_rows, "run_batch", sent.extend)
     monkeypatch.setattr(shared_writes, "run_batch", sent.extend)
@@ -393,4 +391,4 @@ def test_a_bucket_is_announced_in_each_keyspace_that_this_process_uses(
         monkeypatch.setattr(database.session, "keyspace", keyspace)
         for _ in range(2):
             index_rows.add([row])
-    assert [query for query, _ in sent].count(listing_rows.CATEGORIES.announce) == 2
+    assert [query for query, _ in sent].count(listing_rows.FACETS.announce) == 2

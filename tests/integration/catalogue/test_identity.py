@@ -209,7 +209,7 @@ def test_the_cursor_after_a_long_category_is_accepted(api):
 def test_the_migration_indexes_what_an_older_release_has_written(api, database, settings):
     word = code()
     coded, shelved, old = create(api, supplier_sku=f"X{word}"), create(api, category=word), retired(api)
-    for product, table in ((coded, None), (shelved, product_lookup_rows.CATEGORY_NAMES), (old, None)):
+    for product, table in ((coded, None), (shelved, product_lookup_rows.FACET_NAMES), (old, None)):
         index_rows.remove(products.INDEXED.rows_of(products.PRODUCTS.read(UUID(product["product_id"])), table))
     assert found(api, f"search=X{word}") == categories(api, word) == []
     migrate(database, settings, "0014")

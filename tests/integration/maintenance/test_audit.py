@@ -69,7 +69,7 @@ from store_manager.services.reports import card_balances, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
-from store_manager.services.shop import shop
+from store_manager.services.shop import facets, shop
 from store_manager.services.stock import balances, ledger_archive, reservations
 from store_manager.services.unique_values import claims
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
@@ -886,7 +886,7 @@ def product_in(category: str | None = None) -> Product:
 def test_products_and_users_that_are_not_listed_are_listed_again() -> None:
     product, user = product_in(), shops.new_user()
     index_rows.remove([listing_rows.PRODUCTS.row(listing_rows.ALL, product.product_id, product.created_at)])
-    index_rows.remove([listing_rows.CATEGORIES.row(product.category, product.product_id, product.created_at)])
+    index_rows.remove([listing_rows.FACETS.row(product.category, product.product_id, product.created_at)])
     index_rows.remove([listing_rows.USERS.row(listing_rows.ALL, user.user_id, user.created_at)])
     assert len(find_about(product.product_id, user.user_id, by=[Code.LISTING_MISSING])) == 3
     is_mended(product.product_id, user.user_id, code=Code.LISTING_MISSING)
@@ -938,7 +938,7 @@ def test_a_listing_row_in_a_wrong_bucket_is_removed(shard: int, day: int, scope:
 @pytest.mark.usefixtures("plants")
 def test_a_listing_row_that_was_written_anew_meanwhile_stays() -> None:
     product = product_in()
-    listed = listing_rows.CATEGORIES.row(product.category, product.product_id, product.created_at)
+    listed = listing_rows.FACETS.row(product.category, product.product_id, product.created_at)
     index_rows.remove_old(listed, written_before=clocks.now() - LONG)
     assert codes(product.product_id, by=[Code.LISTING_MISSING]) == set()
 
@@ -946,7 +946,7 @@ def test_a_listing_row_that_was_written_anew_meanwhile_stays() -> None:
 @pytest.mark.usefixtures("plants")
 def test_a_listing_row_of_what_never_was_is_removed() -> None:
     tables = (
-        *(listing_rows.PRODUCTS, listing_rows.CATEGORIES, listing_rows.USERS),
+        *(listing_rows.PRODUCTS, listing_rows.FACETS, listing_rows.USERS),
         *(listing_rows.ORDERS, listing_rows.USER_ORDERS, listing_rows.OPEN_ORDERS),
     )
     keys = {uuid4(): table for table in tables}
@@ -1003,7 +1003,7 @@ def test_what_an_older_release_wrote_is_found_after_the_migrations(
     user, deleted = shops.new_user(name=name), shops.new_user(name=name)
     with monkeypatch.context() as older:  # which compared texts as they are written, and kept whom it refused
         older.setattr(products.PRODUCTS, "unique", (replace(products.PRODUCTS.unique[-1], normalize=str),))
-        older.setattr(products, "scope_of_category", str)
+        older.setattr(facets, "key_of", str)
         older.setattr(users.USERS, "erased", ())
         made = [shops.new_product(name=name, sku=shops.new_key(), category="Vélo d'été") for _ in range(10)]
         with pytest.raises(EmailTaken):
@@ -1038,7 +1038,7 @@ def test_the_claim_and_the_category_row_of_a_text_as_it_was_typed_are_no_fault()
     kept, moved, retired = (shops.new_product(sku=f"Mouse {shops.new_key()}", category="Toys") for _ in range(3))
     for product in (kept, moved, retired):
         claim_as_typed(product)
-        index_rows.add([listing_rows.CATEGORIES.row("Toys", product.product_id, product.created_at)])
+        index_rows.add([listing_rows.FACETS.row("Toys", product.product_id, product.created_at)])
     products.change(moved.product_id, {"sku": shops.new_key(), "category": "Games"}, None)
     products.retire(retired.product_id, None)
     listed = products.find_page(category="Toys", cursor=None, limit=9).items

@@ -11,6 +11,8 @@ def product_values(shop):
         "name": "Desk",
         "price": 7,
         "category": shop.word,
+        "brand": shop.word,
+        "tags": [shop.word],
         "low_stock_at": 3,
         "description": "Oak",
         "open_price": True,
@@ -36,10 +38,10 @@ def change_product(shop):
 
 @case("list_products")
 def list_products(shop):
-    shop.product(barcode=shop.digits, category=shop.word)
+    shop.product(barcode=shop.digits, category=shop.word, brand=shop.word, tags=[shop.word], supplier=shop.word)
     shop.product(sku=f"other-{shop.digits}")
     filters = {"?search": shop.word, "?sku": f"{shop.word}-1", "?barcode": shop.digits, "?category": shop.word}
-    return shop.pages("/products", filters)
+    return shop.pages("/products", filters | dict.fromkeys(("?brand", "?tag", "?supplier"), shop.word))
 
 
 def named_products(path, shop):
@@ -60,11 +62,19 @@ def list_packs(shop):
     return Call("/products", vary={"?pack_of": shop.product()})
 
 
-@case("list_categories")
-def list_categories(shop):
-    shop.product(category=f"{shop.word} a")
-    shop.product(category=f"{shop.word} b")
-    return shop.pages("/categories", {})
+def list_names(path, column, shop):
+    for name in (f"{shop.word} a", f"{shop.word} b"):
+        shop.product(**{column: [name] if column == "tags" else name})
+    return shop.pages(path, {"?search": f"{shop.word} b"})
+
+
+for operation, path, column in (
+    ("list_categories", "/categories", "category"),
+    ("list_brands", "/brands", "brand"),
+    ("list_tags", "/tags", "tags"),
+    ("list_supplier_names", "/suppliers/names", "supplier"),
+):
+    case(operation)(partial(list_names, path, column))
 
 
 @case("create_user")

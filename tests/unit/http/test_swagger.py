@@ -101,6 +101,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /orders/reports/sales-by-hour", "GET /orders/reports/sales-by-clerk"),
         *("GET /orders/reports/margins", "GET /orders/reports/last-year", "GET /stocks/reports/value"),
         *("GET /products/scan", "GET /products/{product_id}/barcode.svg", "POST /products/{product_id}/restoration"),
+        *("GET /brands", "GET /tags", "GET /suppliers/names"),
         *("GET /categories", "GET /catalogue", "POST /catalogue/availability"),
         *("POST /categories/renamings", "POST /users/groups/renamings"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
