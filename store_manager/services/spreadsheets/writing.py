@@ -80,32 +80,43 @@ class WorkbookWriter(Writer):
         self._book = Workbook(write_only=True)
         self._sheet = self._book.create_sheet(what)
         self._sheet.freeze_panes = "A2"
+        self._styles: dict[str, Any] = {}
         headers = []
         for number, name in enumerate(columns, 1):
             self._sheet.column_dimensions[get_column_letter(number)].width = _WIDTHS.get(name, _USUAL_WIDTH)
-            header = self._make_text(name)
+            header = WriteOnlyCell(self._sheet, name)
             header.font = Font(bold=True)
             headers.append(header)
         self._sheet.append(headers)
 
     def write(self, row: Iterable[Value]) -> None:
         """Add a row."""
-        self._sheet.append([self._make_text(value) if isinstance(value, str) else self._make(value) for value in row])
+        self._sheet.append(list(map(self._make, row)))
 
     def _make(self, value: Value) -> Any:
-        cell = self._new_cell(self._sheet, value)
+        if isinstance(value, str):
+            return self._make_text(value)
         if isinstance(value, Decimal):
             places = -int(value.as_tuple().exponent)
-            cell.number_format = f"0.{'0' * places}" if places > 0 else "0"
-        return cell
+            return self._make_formatted(value, f"0.{'0' * places}" if places > 0 else "0")
+        return value
 
     def _make_text(self, text: str) -> Any:
         text = trim(text)
         if needs_apostrophe(text):
             text = f"'{text}"
-        cell = self._new_cell(self._sheet, _UNWRITABLE.sub(lambda found: f"_x{ord(found[0]):04X}_", text))
+        text = _UNWRITABLE.sub(lambda found: f"_x{ord(found[0]):04X}_", text)
+        cell = self._make_formatted(text, "@")  # so that a barcode stays text when somebody corrects it
         cell.data_type = "s"  # openpyxl takes `=1+1` for a formula
-        cell.number_format = "@"  # so that a barcode stays text when somebody corrects it
+        return cell
+
+    def _make_formatted(self, value: Value, number_format: str) -> Any:
+        """Return a cell that shares the style of its format, because looking a style up costs as much as a cell."""
+        cell = self._new_cell(self._sheet, value)
+        if number_format not in self._styles:
+            cell.number_format = number_format
+            self._styles[number_format] = cell._style  # noqa: SLF001 - openpyxl has no public name for it
+        cell._style = self._styles[number_format]  # noqa: SLF001
         return cell
 
     def finish(self) -> None:

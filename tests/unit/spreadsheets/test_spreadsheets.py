@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as some
+from openpyxl import load_workbook
 
 from store_manager.controllers.spreadsheets.spreadsheets import LIMITS
 from store_manager.errors import SpreadsheetUnreadable
@@ -376,6 +377,18 @@ def test_what_is_exported_comes_back_the_same(is_workbook: bool, rows: list[Any]
     assert [one["name"] for one in found] == [writing.trim(f"n{text}") for text, *_ in rows]
     assert [one.get("category", "") for one in found] == trimmed
     assert [(Decimal(one["price"]), one.get("low_stock_at")) for one in found] == [row[1:] for row in rows]
+
+
+def test_each_cell_of_a_workbook_has_the_format_of_its_own_value() -> None:
+    file = io.BytesIO()
+    with writing.open_writer(file, "stock", is_workbook=True) as writer:
+        writer.write(["007", Decimal("1.50"), 5, Decimal("0.125")])
+        writer.write([3, None, "=1+1", Decimal("2.00")])
+    rows = load_workbook(file).active.iter_rows(min_row=2)
+    assert [[(cell.value, cell.number_format) for cell in row] for row in rows] == [
+        [("007", "@"), (1.5, "0.00"), (5, "General"), (0.125, "0.000")],
+        [(3, "General"), (None, "General"), ("=1+1", "@"), (2, "0.00")],
+    ]
 
 
 def test_rows_are_written_in_order() -> None:
