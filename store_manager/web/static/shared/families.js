@@ -3,3 +3,14 @@ export const familyKey = (family) => `family ${family.toLowerCase()}`;
 
 /** Return the key of a product's family, or without one its id. @param {{product_id: string, family?: string | null}} product */
 export const groupKeyOf = ({ family, product_id }) => (family ? familyKey(family) : product_id);
+
+/**
+ * Return the lines of a product's family.
+ * @template {{ product: { family?: string | null } }} Line
+ * @param {{ family?: string | null }} product @param {Line[]} lines
+ */
+export const linesOfStyle = ({ family }, lines) =>
+  family ? lines.filter((line) => familyKey(line.product.family ?? "") === familyKey(family)) : [];
+
+/** Return the value that all variants have, or undefined. @param {(string | undefined)[]} values */
+export const sharedValue = (values) => (new Set(values).size === 1 ? values[0] : undefined);

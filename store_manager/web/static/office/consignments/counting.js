@@ -1,6 +1,7 @@
 // Counts the goods of one step against its document: an arrival, its correction, a recall, or a return to the supplier.
 
 import { beep } from "../../shared/beep.js";
+import { linesOfStyle } from "../../shared/families.js";
 import { Mistake } from "../../ui/errors.js";
 import { decimalInput, parseMoney } from "../../ui/formats.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
@@ -10,6 +11,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { nameCell, nameOf } from "../goods/catalogue.js";
 import { focusPicker, Picker } from "../goods/picker.js";
+import { StyleList, useFamilies, useStyles } from "../goods/styles.js";
 import { discardList, isMeant, useTally } from "../goods/tally-view.js";
 import { costLabel, parseCost, parseUnits, showUnits, unitsInput } from "../goods/units.js";
 import { numberInput, withUnit } from "./draft.js";
@@ -40,6 +42,8 @@ const goods = texts("goods");
 export function useCounting({ area, step, consignment, place, limitOf, send, reload }) {
   const id = idOf(consignment);
   const tally = useTally(`${step}.${id}`);
+  const styles = useStyles();
+  const withFamily = useFamilies(consignment.items);
   const [scanned, setScanned] = useState(/** @type {string[]} */ ([]));
   const [isScanning, setScanning] = useState(false);
   const [isBooking, setBooking] = useState(false);
@@ -58,7 +62,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
 
   const typedById = new Map(lines.map((line) => [line.product.product_id, line.typed]));
   const known = consignment.items.map((line) => ({
-    product: itemOf(line),
+    product: withFamily(itemOf(line)),
     limit: limitOf(line),
     ordered: "unit_cost" in line ? decimalInput(line.unit_cost) : "",
     packSize: "pack_size" in line ? Number(line.pack_size) : 0,
@@ -107,6 +111,14 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     if (units === null || Number(parseUnits(tally.draft.lines[0].typed, product)) > row.limit) {
       beep("ask");
     }
+  }
+
+  /** @param {string} family */
+  function chooseStyle(family) {
+    if (linesOfStyle({ family }, rows).length === 0) {
+      throw new Mistake(texts(area)("not_on_it", { name: family }));
+    }
+    styles.choose(family);
   }
 
   /** @param {{ product: Item, units: number | null }} picked */
@@ -255,6 +267,31 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   /** The latest scan comes first, and what needs nothing comes last. @param {Row} row */
   const rankOf = ({ product, limit }) =>
     scanned.includes(product.product_id) ? scanned.indexOf(product.product_id) : rows.length + Number(limit === 0);
+
+  /** @param {Row[]} variants */
+  function sumOf(variants) {
+    const limit = variants.reduce((total, row) => total + row.limit, 0);
+    const look = variants.some((row) => excess.includes(row)) ? "mark bad" : "soft small";
+    return (
+      variants.length > 0 &&
+      h("span", { class: look }, t("of_limit", { quantity: showUnits(limit, variants[0].product) }))
+    );
+  }
+
+  const rowById = new Map(rows.map((row) => [row.product.product_id, row]));
+  const list = h(StyleList, {
+    styles,
+    lines: [...rows].sort((a, b) => rankOf(a) - rankOf(b)),
+    typedOf: (row) => row.typed,
+    onType: (product, typed) => tally.type(product, typed),
+    onRemove: (product) => tally.type(product, ""),
+    drawLines: (some) => h("ul", { class: "goods-lines" }, some.map(drawRow)),
+    noteOf: (product) => t("of_limit", { quantity: showUnits(rowById.get(product.product_id)?.limit ?? 0, product) }),
+    sumOf,
+    showsLines: showsApart,
+    isFixed: true,
+    disabled,
+  });
   const consent = h("input", {
     type: "checkbox",
     checked: allowsMore,
@@ -268,7 +305,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   });
   return [
     h("p", { class: "soft" }, t(`${step}_explanation`)),
-    h(Picker, { onPick, onBusy: setScanning }),
+    h(Picker, { onPick, onBusy: setScanning, styles: { ...styles, choose: chooseStyle } }),
     strangers.map((stranger) =>
       h(
         Notice,
@@ -281,7 +318,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
       ),
     ),
     showsApart && h("p", { class: "soft" }, t("damaged_hint")),
-    h("ul", { class: "goods-lines" }, [...rows].sort((a, b) => rankOf(a) - rankOf(b)).map(drawRow)),
+    list,
     h(
       "div",
       { class: "buttons" },

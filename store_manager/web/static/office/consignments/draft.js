@@ -9,15 +9,18 @@ import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { nameCell, nameOf } from "../goods/catalogue.js";
 import { focusPicker, Picker } from "../goods/picker.js";
+import { StyleList, useFamilies, useStyles } from "../goods/styles.js";
 import { isMeant, removeButton, scanPrompt } from "../goods/tally-view.js";
 import { unitOf } from "../goods/units.js";
 import { Section } from "../section.js";
-import { addUnits, parseQuantity } from "./lines.js";
+import { addUnits, parseQuantity, typeQuantity } from "./lines.js";
 import { idOf } from "./list.js";
 import { input, linkButton } from "./parts.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Consignment, DraftLine, Item } from "./lines.js" */
+/** @import { Styles } from "../goods/styles.js" */
+/** @import { Row } from "../products/rows.js" */
 /** @import { Area } from "./parts.js" */
 /** @typedef {{ note: string | null, expected_on: string | null }} Details */
 /**
@@ -29,6 +32,10 @@ import { input, linkButton } from "./parts.js";
  * @property {(line: DraftLine, units: number | null) => number | null} [unitsOfScan]
  * @property {(line: DraftLine, change: (changes: Partial<DraftLine>) => void) => ComponentChildren} fieldsOf
  * @property {(details: Details, version?: number | null) => Promise<Consignment>} save
+ * @property {string} location Whose stock the grids show.
+ * @property {(lines: DraftLine[], change: (changes: Partial<DraftLine>) => void) => ComponentChildren} [styleFieldsOf]
+ * @property {(lines: DraftLine[]) => ComponentChildren} [sumOf] What a style shows beside its units.
+ * @property {(choose: (row: Row) => void, styles: Styles) => ComponentChildren} [propose] Draws products to choose from.
  * @property {ComponentChildren} [total]
  * @property {ComponentChildren} [children] The fields above the lines.
  */
@@ -66,7 +73,10 @@ export const quantityInput = ({ product, quantity }, change) =>
   );
 
 /** @param {Props} props */
-export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsOf, save, total, children }) {
+export function DraftEditor(props) {
+  const { area, draft, lines, setLines, unitsOfScan, fieldsOf, styleFieldsOf, sumOf, propose, save, total } = props;
+  const styles = useStyles();
+  const withFamily = useFamilies(draft?.items ?? []);
   const [note, setNote] = useState(draft?.note ?? "");
   const [day, setDay] = useState(draft?.expected_on ?? "");
   const [isScanning, setScanning] = useState(false);
@@ -81,6 +91,16 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
       throw new Mistake(goods(state.isSaving ? "locked" : "untracked"));
     }
     setLines((before) => addUnits(before, product, (line) => (unitsOfScan ? unitsOfScan(line, units) : units)));
+  }
+
+  /** @param {Row} row */
+  function choose({ name, products: [product, sibling] }) {
+    if (sibling) {
+      styles.choose(name);
+    } else if (!state.isSaving) {
+      onPick(product, product.unit ? null : 1);
+      styles.follow(product);
+    }
   }
 
   async function onSave() {
@@ -129,32 +149,55 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
     return line ? new Mistake(t("product_gone", { name: nameOf(line.product) })) : error;
   }
 
-  /** @param {DraftLine} line */
-  function drawLine(line) {
-    const { product } = line;
-    const isThis = (/** @type {DraftLine} */ one) => one.product.product_id === product.product_id;
-    const fields = fieldsOf(line, (changes) =>
-      setLines((all) => all.map((one) => (isThis(one) ? { ...one, ...changes } : one))),
-    );
-    return h(
-      "li",
-      { key: product.product_id },
-      nameCell(product),
-      h("div", { class: "line-fields" }, fields),
-      removeButton(product, () => setLines((all) => all.filter((one) => !isThis(one)))),
-    );
+  /** Return the function that changes some lines. @param {DraftLine[]} some @returns {(changes: Partial<DraftLine>) => void} */
+  function changerOf(some) {
+    const ids = some.map((line) => line.product.product_id);
+    return (changes) =>
+      setLines((all) => all.map((line) => (ids.includes(line.product.product_id) ? { ...line, ...changes } : line)));
   }
+
+  /** @param {{ product_id: string }} product */
+  const onRemove = ({ product_id }) => setLines((all) => all.filter((line) => line.product.product_id !== product_id));
+
+  /** @param {DraftLine} line */
+  const drawLine = (line) =>
+    h(
+      "li",
+      { key: line.product.product_id },
+      nameCell(line.product),
+      h("div", { class: "line-fields" }, fieldsOf(line, changerOf([line]))),
+      removeButton(line.product, () => onRemove(line.product)),
+    );
+
+  /** @param {DraftLine[]} some */
+  const withFamilies = (some) => some.map((line) => ({ ...line, product: withFamily(line.product) }));
+  const list = h(StyleList, {
+    styles,
+    lines: withFamilies(lines),
+    typedOf: (line) => line.quantity,
+    onType: (product, typed) =>
+      setLines((all) => typeQuantity(withFamilies(all), /** @type {Item} */ (product), typed)),
+    onRemove,
+    drawLines: (some) => h("ul", { class: "goods-lines" }, some.map(drawLine)),
+    fieldsOf: (some) => styleFieldsOf?.(some, changerOf(some)),
+    sumOf,
+    location: props.location,
+  });
+  const proposals = propose?.(choose, styles);
+  const isEmpty = lines.length + styles.chosen.length === 0;
 
   return h(
     "div",
     { class: "draft" },
-    h(Section, { title: texts("records")("details") }, children),
+    h(Section, { title: texts("records")("details") }, props.children),
     h(
       Section,
       { title: t("lines"), class: "scanned" },
-      h(Picker, { onPick, onBusy: setScanning }),
-      lines.length ? h("ul", { class: "goods-lines" }, lines.map(drawLine)) : scanPrompt(t("first_line")),
+      h(Picker, { onPick, onBusy: setScanning, styles }),
+      list,
+      isEmpty && !proposals && scanPrompt(t("first_line")),
       total,
+      proposals,
     ),
     h(
       Section,

@@ -1,6 +1,7 @@
 // The arithmetic of transfers and purchase orders, as far as the pages need it before the store answers.
 
 import { toDecimal, toUnits } from "../../shared/amounts.js";
+import { linesOfStyle, sharedValue } from "../../shared/families.js";
 import { decimalInput, parseWhole } from "../../ui/formats.js";
 import { COST_PLACES, parseCost, parseUnits, unitsInput } from "../goods/units.js";
 
@@ -93,10 +94,23 @@ export function quantityOfPacks(packs, { packSize, product }) {
   return units > 0 ? unitsInput(units, product) : "";
 }
 
+/** A variant that joins its style takes the cost that was typed for the others. @param {Item} product @param {DraftLine[]} lines @returns {DraftLine} */
+function newLine(product, lines) {
+  const cost = sharedValue(linesOfStyle(product, lines).map((line) => line.cost));
+  return { product, quantity: "", ...(cost && { cost }) };
+}
+
+/** Set the quantity of a product, which may have no line yet. @param {DraftLine[]} lines @param {Item} product @param {string} quantity */
+export function typeQuantity(lines, product, quantity) {
+  const before = lines.find((line) => line.product.product_id === product.product_id);
+  const changed = { ...(before ?? newLine(product, lines)), quantity, packs: undefined };
+  return before ? lines.map((line) => (line === before ? changed : line)) : [...lines, changed];
+}
+
 /** Add units to a product's line, and move the line to the top. @param {DraftLine[]} lines @param {Item} product @param {(line: DraftLine) => number | null} unitsOf */
 export function addUnits(lines, product, unitsOf) {
   const before = lines.find((line) => line.product.product_id === product.product_id);
-  const line = before ?? { product, quantity: "" };
+  const line = before ?? newLine(product, lines);
   const [sum, units] = [parseUnits(line.quantity || "0", product), unitsOf(line)];
   const quantity = sum === null || units === null ? line.quantity : unitsInput(sum + units, product);
   return [{ ...line, quantity, packs: undefined }, ...lines.filter((other) => other !== before)];

@@ -1,12 +1,15 @@
 // What several views need to know of the catalogue.
 
+import { byOptions, compare } from "../../shared/sizes.js";
 import { call, serverNow } from "../../ui/api.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
-import { language } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"CompactProduct">} Product */
+/** @typedef {Pick<Product, "name" | "family" | "options">} Named */
+
+const MAX_IDS = 100;
 
 /** Return the sale price if it applies now and is below the price. @param {Product} product */
 export function salePriceOf({ price, sale_price, sale_from, sale_until }) {
@@ -43,5 +46,22 @@ export async function listAll(filter) {
     products.push(...page.products);
     cursor = page.next;
   } while (cursor);
-  return products.sort((a, b) => nameOf(a).localeCompare(nameOf(b), language, { numeric: true }));
+  return products.sort(byName);
+}
+
+/** Order products by name, and the variants of a family by their options. @param {Named} one @param {Named} other */
+export const byName = (one, other) =>
+  compare((one.family ?? one.name).toLowerCase(), (other.family ?? other.name).toLowerCase()) || byOptions(one, other);
+
+/** Return those of some products that are on sale, by id. @param {string[]} ids */
+export async function readProducts(ids) {
+  /** @type {Map<string, Product>} */
+  const found = new Map();
+  for (let start = 0; start < ids.length; start += MAX_IDS) {
+    const query = { ids: ids.slice(start, start + MAX_IDS).join() };
+    for (const product of (await call("GET", "/products", { query, quiet: true })).products) {
+      found.set(product.product_id, product);
+    }
+  }
+  return found;
 }

@@ -9,22 +9,28 @@ import { explain } from "../../ui/errors.js";
 import { h, useId, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
+import { thumbnail } from "../products/cells.js";
+import { foldVariants, variantsOf } from "../products/rows.js";
 import { nameOf } from "./catalogue.js";
 
 /** @import { Product } from "./catalogue.js" */
-/** @typedef {{ text: string, failure?: string, matches?: Product[], hasMore?: boolean }} Lookup */
+/** @import { Row } from "../products/rows.js" */
+/** @typedef {{ text: string, failure?: string, matches?: Row[], hasMore?: boolean }} Lookup */
 
 const t = texts("goods");
 const counter = texts("counter");
 const MAX_MATCHES = 12;
+/** Enough products for several styles. */
+const MAX_FOUND = 100;
 
 /**
  * `onPick` gets the product and the units that the scan stands for, null if they have to be typed. It may throw a
  * Mistake. `onBusy` tells whether scans are waiting.
  * A pack stands for the units of its base product, unless the caller `takesPacks`.
- * @param {{ takesPacks?: boolean, onPick: (product: Product, units: number | null) => void, onBusy?: (isBusy: boolean) => void }} props
+ * With `styles`, a name that finds several variants of a style opens its grid.
+ * @param {{ takesPacks?: boolean, styles?: import("./styles.js").Styles, onPick: (product: Product, units: number | null) => void, onBusy?: (isBusy: boolean) => void }} props
  */
-export function Picker({ onPick, onBusy, takesPacks }) {
+export function Picker({ onPick, onBusy, takesPacks, styles }) {
   const id = useId();
   const field = useRef(/** @type {HTMLInputElement | null} */ (null));
   const queue = useRef({ last: Promise.resolve(), waiting: 0, keys: new Keystrokes() }).current;
@@ -44,8 +50,10 @@ export function Picker({ onPick, onBusy, takesPacks }) {
     if (product.pack_of && !takesPacks) {
       const base = await call("GET", "/products/{product_id}", { path: { product_id: product.pack_of } });
       latest.current.onPick(base, (units ?? 1) * Number(product.pack_units));
+      styles?.follow(base);
     } else {
       latest.current.onPick(product, units);
+      styles?.follow(product);
     }
   }
 
@@ -57,8 +65,17 @@ export function Picker({ onPick, onBusy, takesPacks }) {
         await pick(scan.product, scan.quantity);
         return;
       }
-      const { products, next } = await call("GET", "/products", { query: { search: text, limit: MAX_MATCHES } });
-      show(products.length ? { text, matches: products, hasMore: Boolean(next) } : { text, failure: t("no_match") });
+      const limit = styles ? MAX_FOUND : MAX_MATCHES;
+      const { products, next } = await call("GET", "/products", { query: { search: text, limit } });
+      const rows = foldVariants(products).flatMap((row) =>
+        styles || row.products.length === 1 ? row : variantsOf(row),
+      );
+      const hasMore = Boolean(next) || rows.length > MAX_MATCHES;
+      if (rows.length === 1 && products.length > 1 && !hasMore) {
+        styles?.choose(rows[0].name);
+      } else {
+        show(rows.length ? { text, matches: rows.slice(0, MAX_MATCHES), hasMore } : { text, failure: t("no_match") });
+      }
     } catch (error) {
       show({ text, failure: explain(error) });
     }
@@ -121,12 +138,17 @@ export function Picker({ onPick, onBusy, takesPacks }) {
     return () => removeEventListener("keydown", onAnyKey, { capture: true });
   });
 
-  /** @param {Lookup} lookup @param {Product} [product] */
-  async function close(lookup, product) {
+  /** @param {Lookup} lookup @param {Row} [choice] */
+  async function close(lookup, choice) {
     setOpen((all) => all.filter((one) => one !== lookup));
     field.current?.focus();
     try {
-      product && (await pick(product, product.unit ? null : 1));
+      const [product, sibling] = choice?.products ?? [];
+      if (sibling) {
+        styles?.choose(String(product.family));
+      } else if (product) {
+        await pick(product, product.unit ? null : 1);
+      }
     } catch (error) {
       show({ text: lookup.text, failure: explain(error) });
     }
@@ -144,14 +166,13 @@ export function Picker({ onPick, onBusy, takesPacks }) {
         " – ",
         lookup.failure ?? t(lookup.hasMore ? "many_matches" : "matches"),
       ),
-      h(
-        "div",
-        { class: "buttons" },
-        lookup.matches?.map((product) =>
-          h("button", { type: "button", class: "quiet", onClick: () => close(lookup, product) }, nameOf(product)),
+      h("button", { type: "button", class: "bare", onClick: () => close(lookup) }, t("dismiss")),
+      lookup.matches &&
+        h(
+          "div",
+          { class: "choices-list" },
+          lookup.matches.map((row) => choiceButton(row, () => close(lookup, row))),
         ),
-        h("button", { type: "button", class: "bare", onClick: () => close(lookup) }, t("dismiss")),
-      ),
     );
 
   const camera = counter(isCameraOn ? "camera_close" : "camera");
@@ -194,6 +215,19 @@ export function Picker({ onPick, onBusy, takesPacks }) {
         onClose: () => setCameraOn(false),
       }),
     open.map(drawLookup),
+  );
+}
+
+/** A product or a whole style, with its picture. @param {Row} row @param {() => void} onClick @param {string} [note] */
+export function choiceButton(row, onClick, note) {
+  const { products } = row;
+  const kind = products.length > 1 ? t("variants", { count: products.length }) : products[0].sku;
+  const name = products.length > 1 ? row.name : nameOf(products[0]);
+  return h(
+    "button",
+    { key: row.key, type: "button", class: "quiet", "aria-label": name, onClick },
+    thumbnail(row),
+    h("span", { class: "named" }, h("span", null, name), h("span", { class: "soft small" }, note ?? kind)),
   );
 }
 

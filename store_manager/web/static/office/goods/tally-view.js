@@ -1,5 +1,6 @@
 // The screen of a delivery or a stocktake: scan, correct the quantities, book, and see what was booked.
 
+import { linesOfStyle, sharedValue } from "../../shared/families.js";
 import { putAside } from "../../shared/orders/put-aside.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -17,6 +18,7 @@ import { Finding } from "../section.js";
 import { explainProblem, undoBatches } from "./batches.js";
 import { nameCell, nameOf } from "./catalogue.js";
 import { focusPicker, Picker } from "./picker.js";
+import { StyleList, styleField, useStyles } from "./styles.js";
 import { Tally } from "./tally.js";
 import { costLabel, parseCost, parseUnits, priceUnitOf, showChange, showUnits, unitOf } from "./units.js";
 
@@ -52,6 +54,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
   const current = useLocation();
   const location = current === MAIN ? undefined : current;
   const tally = useTally(location ? `${area}.${location}` : area);
+  const styles = useStyles();
   const setsCosts = !isCount && may("report_margins");
   const [isScanning, setScanning] = useState(false);
   const [isBooking, setBooking] = useState(false);
@@ -76,7 +79,23 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
     if (product.tracked === false || tally.draft.pending) {
       throw new Mistake(t(product.tracked === false ? "untracked" : "locked"));
     }
+    shareCost(product);
     tally.add(product, units);
+  }
+
+  /** @param {Item} product @param {string} typed */
+  function onType(product, typed) {
+    shareCost(product);
+    tally.type(product, typed);
+  }
+
+  /** A variant that joins its style takes the cost that was typed for the others. @param {Item} product */
+  function shareCost(product) {
+    const { lines, extras } = tally.draft;
+    const cost = sharedValue(linesOfStyle(product, lines).map((line) => extras[line.product.product_id]));
+    if (cost) {
+      tally.typeExtra(product.product_id, cost);
+    }
   }
 
   async function book() {
@@ -100,6 +119,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       throw new Mistake(t("list_changed"));
     }
     tally.edit({ lines: lines.map((line) => ({ ...line, allowsShort: shortIds.includes(line.product.product_id) })) });
+    styles.clear();
     setBooked([]);
     setBooking(true);
     await tally
@@ -147,28 +167,52 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       unitOf(line.product),
     );
 
-  const list = table({
-    label: own("title"),
-    rows: lines,
-    keyOf: (line) => line.product.product_id,
-    columns: [
-      {
-        title: t("product"),
-        cell: ({ product, problem }) => [
-          nameCell(product),
-          problem && h("span", { class: "failure", role: "alert" }, explainProblem(problem)),
-        ],
-      },
-      isCount && { title: own("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
-      { title: own("quantity"), cell: quantityCell },
-      setsCosts && { title: own("cost"), isWide: true, cell: costCell },
-      {
-        title: t("remove"),
-        hasHiddenTitle: true,
-        isNumber: true,
-        cell: ({ product }) => removeButton(product, () => tally.remove(product), disabled),
-      },
-    ],
+  /** @param {Line[]} rows */
+  const drawLines = (rows) =>
+    table({
+      label: own("title"),
+      rows,
+      keyOf: (line) => line.product.product_id,
+      columns: [
+        {
+          title: t("product"),
+          cell: ({ product, problem }) => [
+            nameCell(product),
+            problem && h("span", { class: "failure", role: "alert" }, explainProblem(problem)),
+          ],
+        },
+        isCount && { title: own("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
+        { title: own("quantity"), cell: quantityCell },
+        setsCosts && { title: own("cost"), isWide: true, cell: costCell },
+        {
+          title: t("remove"),
+          hasHiddenTitle: true,
+          isNumber: true,
+          cell: ({ product }) => removeButton(product, () => tally.remove(product), disabled),
+        },
+      ],
+    });
+
+  /** @param {Line[]} variants */
+  function styleCost(variants) {
+    const ids = variants.map((line) => line.product.product_id);
+    const costs = ids.map((id) => extras[id] ?? "");
+    const setAll = (/** @type {string} */ cost) =>
+      tally.edit({ extras: { ...tally.draft.extras, ...Object.fromEntries(ids.map((id) => [id, cost])) } });
+    return styleField(costLabel(variants[0].product), costs, setAll, disabled);
+  }
+
+  const list = h(StyleList, {
+    styles,
+    lines,
+    typedOf: (line) => line.typed,
+    onType,
+    onRemove: (product) => tally.remove(product),
+    drawLines,
+    fieldsOf: setsCosts ? styleCost : undefined,
+    location: isCount ? undefined : current,
+    takesZero: isCount,
+    disabled,
   });
 
   const end = h(
@@ -199,10 +243,11 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
     h(
       "div",
       { class: "card stack scanned" },
-      h(Picker, { onPick, onBusy: setScanning }),
+      h(Picker, { onPick, onBusy: setScanning, styles }),
       pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
-      lines.length === 0 && booked.length === 0 && [scanPrompt(own("empty"), own("explanation")), tips],
-      lines.length > 0 && [list, end],
+      lines.length + styles.chosen.length + booked.length === 0 && [scanPrompt(own("empty"), own("explanation")), tips],
+      list,
+      lines.length > 0 && end,
       booked.length > 0 &&
         h(Result, { key: booked[0].batchId, booked, isCount, title: own("booked", { count: booked.length }) }),
     ),

@@ -9,7 +9,7 @@ import { actionOf } from "./batches.js";
 import { parseUnits, unitsInput } from "./units.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @typedef {Pick<Schema<"CompactProduct">, "product_id" | "name" | "sku" | "unit" | "options"> & { price_per?: number | null }} Item */
+/** @typedef {Pick<Schema<"CompactProduct">, "product_id" | "name" | "sku" | "unit" | "options"> & Partial<Pick<Schema<"CompactProduct">, "price_per" | "family" | "photo_id">>} Item */
 /** @typedef {{ product: Item, typed: string, at: string, allowsShort?: boolean, problem?: Schema<"Problem"> }} Line */
 /** @typedef {{ key: string, ids: string[], actionId?: string, request?: any }} Pending */
 /**
@@ -40,11 +40,11 @@ export class Tally {
     };
   }
 
-  /** Add units to a product's line, and move the line to the top. @param {Item} product @param {number | null} units */
-  add({ product_id, name, sku, unit, price_per, options }, units) {
-    const product = { product_id, name, sku, unit, price_per, options };
+  /** Add units to a product's line, and move the line to the top. @param {Item} picked @param {number | null} units */
+  add(picked, units) {
+    const product = itemOf(picked);
     const { lines } = this.draft;
-    const before = lines.find((line) => line.product.product_id === product_id);
+    const before = lines.find((line) => line.product.product_id === product.product_id);
     const sum = parseUnits(before?.typed || "0", product);
     const typed = units === null || sum === null ? (before?.typed ?? "") : unitsInput(sum + units, product);
     const at = before && typed === before.typed ? before.at : now();
@@ -53,7 +53,7 @@ export class Tally {
 
   /** @param {Item} product @param {string} typed */
   type(product, typed) {
-    const changed = { product, typed, at: now() };
+    const changed = { product: itemOf(product), typed, at: now() };
     const { lines } = this.draft;
     const before = lines.find((line) => line.product.product_id === product.product_id);
     this.edit({ lines: before ? lines.map((line) => (line === before ? changed : line)) : [...lines, changed] });
@@ -155,5 +155,17 @@ export class Tally {
     this.onChange();
   }
 }
+
+/** Return what a list stores of a product. @param {Item} product @returns {Item} */
+const itemOf = ({ product_id, name, sku, unit, price_per, family, options, photo_id }) => ({
+  product_id,
+  name,
+  sku,
+  unit,
+  price_per,
+  family,
+  options,
+  photo_id,
+});
 
 const now = () => new Date(serverNow()).toISOString();

@@ -1,5 +1,6 @@
 // The cards of a product that tell of its sales, its open orders, what is on order, and its variants.
 
+import { byOptions } from "../../shared/sizes.js";
 import { call, serverNow } from "../../ui/api.js";
 import { date } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
@@ -16,7 +17,6 @@ import { nothing, orderRows, partOf, useFirstRows } from "../record-lists.js";
 import { named } from "../scope.js";
 import { Section } from "../section.js";
 import { PAGE_SIZE, readOpenOrders, readPurchases, readSalesFromOrders, readSalesFromStock } from "./activity.js";
-import { byOptions } from "./rows.js";
 
 /** @import { Load } from "../../ui/loading.js" */
 /** @import { Product } from "../goods/catalogue.js" */

@@ -1,6 +1,7 @@
 // Creates all sizes and colours of a product by one batch, or adds some to a family. Each line expects that its SKU is
 // free, so it changes no other product.
 
+import { byOptions } from "../../shared/sizes.js";
 import { call, newKey, Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
@@ -29,7 +30,6 @@ import { bookFirstUnits, originField } from "./first-units.js";
 import { showFamily } from "./list.js";
 import { LossWarning } from "./losses.js";
 import { KindTabs } from "./new.js";
-import { byOptions } from "./rows.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { FormState, Values } from "../../ui/form.js" */

@@ -2,7 +2,7 @@
 
 import { groupKeyOf } from "../../shared/families.js";
 import { plain } from "../../shared/plain-text.js";
-import { compare, compareValues } from "../../shared/sizes.js";
+import { byOptions, compare } from "../../shared/sizes.js";
 import { nameOf } from "../goods/catalogue.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
@@ -26,12 +26,6 @@ export function matcherOf(search) {
       return searchTexts.get(product)?.includes(word);
     });
 }
-
-/** @param {Product} one @param {Product} other */
-export const byOptions = (one, other) =>
-  Object.entries(one.options ?? {})
-    .map(([name, value]) => compareValues(String(value), String(other.options?.[name] ?? "")))
-    .find(Boolean) ?? 0;
 
 /** Return a row for each family and for each other product, by name. @param {Product[]} products @returns {Row[]} */
 export function foldVariants(products) {

@@ -15,6 +15,7 @@ import { DraftEditor, numberInput, quantityInput, withUnit } from "../consignmen
 import { amountOf, itemOf, lastPrices, parseQuantity, quantityOfPacks, withTerms } from "../consignments/lines.js";
 import { nameOf } from "../goods/catalogue.js";
 import { useCatalogue } from "../goods/catalogue-copy.js";
+import { styleField } from "../goods/styles.js";
 import { costLabel, parseCost, unitsInput } from "../goods/units.js";
 import { iconButton } from "../section.js";
 import { findOrAddSupplier, listSuppliers, SupplierForm } from "../suppliers/form.js";
@@ -155,8 +156,32 @@ export function OrderDraft({ draft, known = [], supplierId }) {
     setChosenId(added.supplier_id);
   }
 
-  const amount = money(toDecimal(sum(lines.map((line) => amountOf(complete(line), places) ?? 0n)), places));
-  const total = seesCosts && lines.length > 0 && h("p", { class: "lines-total" }, t("total_is", { amount }));
+  /** @param {DraftLine[]} some */
+  const amountOfAll = (some) =>
+    money(toDecimal(sum(some.map((line) => amountOf(complete(line), places) ?? 0n)), places));
+
+  /** @param {DraftLine[]} variants @param {(changes: Partial<DraftLine>) => void} change */
+  function styleFieldsOf(variants, change) {
+    const costs = variants.map((line) => complete(line).cost);
+    return seesCosts && styleField(costLabel(variants[0].product), costs, (cost) => change({ cost }));
+  }
+
+  /** @param {DraftLine[]} variants */
+  function sumOf(variants) {
+    const lacksCost = variants.some((line) => parseCost(complete(line).cost) === null);
+    return (
+      seesCosts &&
+      h(
+        "span",
+        { class: lacksCost ? "mark warn" : "soft small" },
+        lacksCost ? t("style_needs_cost") : amountOfAll(variants),
+      )
+    );
+  }
+
+  const total =
+    seesCosts && lines.length > 0 && h("p", { class: "lines-total" }, t("total_is", { amount: amountOfAll(lines) }));
+  const stockAt = draft?.location ?? location;
   const options = [
     ["", t("choose")],
     ...suppliers.map((one) => [one.supplier_id, one.name]),
@@ -164,7 +189,19 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   ];
   return h(
     DraftEditor,
-    { area: "purchases", draft, lines, setLines, save, fieldsOf, unitsOfScan, total },
+    {
+      area: "purchases",
+      draft,
+      lines,
+      setLines,
+      save,
+      fieldsOf,
+      styleFieldsOf,
+      sumOf,
+      unitsOfScan,
+      total,
+      location: stockAt,
+    },
     draft
       ? h("p", null, partiesOf(draft))
       : h(

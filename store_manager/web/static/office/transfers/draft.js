@@ -5,12 +5,13 @@ import { Mistake } from "../../ui/errors.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { currentLocation, locationOptions, openLocations, worksAt } from "../../ui/locations.js";
-import { h, useMemo, useState } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { Select } from "../../ui/select.js";
 import { texts } from "../../ui/texts.js";
 import { DraftEditor, quantityInput } from "../consignments/draft.js";
 import { itemOf, parseQuantity } from "../consignments/lines.js";
+import { useAvailable } from "../goods/availability.js";
 import { showUnits, unitsInput } from "../goods/units.js";
 import { routeOf } from "./one.js";
 
@@ -19,7 +20,6 @@ import { routeOf } from "./one.js";
 /** @import { DraftLine, Item } from "../consignments/lines.js" */
 
 const t = texts("transfers");
-const MAX_LOOKUP = 100;
 
 /** A link may name the first product and the source. @param {{ productId: string | null, from: string | null }} props */
 export function NewTransfer({ productId, from }) {
@@ -44,7 +44,10 @@ export function TransferDraft({ draft, products = [], source }) {
         products.map((product) => ({ product, quantity: product.unit ? "" : "1" }))
     ),
   );
-  const available = useAvailable(lines, from);
+  const available = useAvailable(
+    lines.map((line) => line.product),
+    from,
+  );
 
   /** @param {Details} details @param {number | null} [version] */
   function save(details, version) {
@@ -63,11 +66,19 @@ export function TransferDraft({ draft, products = [], source }) {
   }
 
   /** @param {DraftLine} line */
-  function stockMark({ product, quantity }) {
+  const isShort = ({ product, quantity }) =>
+    Number(parseQuantity(quantity, product)) > Number(available.get(product.product_id));
+
+  /** @param {DraftLine} line */
+  function stockMark(line) {
+    const { product } = line;
     const units = available.get(product.product_id);
-    const isShort = Number(parseQuantity(quantity, product)) > Number(units);
     const text = units !== undefined && t("available", { quantity: showUnits(units, product) });
-    return h("span", { class: "line-note" }, text && h("span", { class: isShort ? "mark bad" : "soft small" }, text));
+    return h(
+      "span",
+      { class: "line-note" },
+      text && h("span", { class: isShort(line) ? "mark bad" : "soft small" }, text),
+    );
   }
 
   return h(
@@ -78,6 +89,8 @@ export function TransferDraft({ draft, products = [], source }) {
       lines,
       setLines,
       save,
+      location: from,
+      sumOf: (variants) => variants.some(isShort) && h("span", { class: "mark bad" }, t("style_short")),
       fieldsOf: (line, change) => [quantityInput(line, change), stockMark(line)],
     },
     draft
@@ -103,19 +116,4 @@ function suggestRoute(source) {
   const from = source && codes.includes(source) ? source : here;
   const others = codes.filter((code) => code !== from);
   return { from, to: from === here ? (others.length === 1 ? others[0] : "") : here };
-}
-
-/** Return the available units by product, as far as they have been read. @param {DraftLine[]} lines @param {string} location */
-function useAvailable(lines, location) {
-  const known = useMemo(() => /** @type {Map<string, number>} */ (new Map()), [location]);
-  useLoad(async () => {
-    const missing = lines.map((line) => line.product.product_id).filter((id) => !known.has(id));
-    while (missing.length > 0) {
-      const body = { product_ids: missing.splice(0, MAX_LOOKUP), location };
-      for (const stock of (await call("POST", "/catalogue/availability", { body, quiet: true })).stocks) {
-        known.set(stock.product_id, Number(stock.available));
-      }
-    }
-  }, [known, lines.length]);
-  return known;
 }
