@@ -17,6 +17,7 @@ from store_manager.models.changes import BusyDay, Change, PlannedChange
 from store_manager.models.claims import Claim
 from store_manager.models.consignments import ConsignmentListing, ConsignmentListingDirectory, ConsignmentRow
 from store_manager.models.events import Webhook
+from store_manager.models.expiries import ExpiryListing, ReducedLabel
 from store_manager.models.facts import StoreFact
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.gift_cards import (
@@ -95,6 +96,8 @@ MODELS: tuple[type[StoreModel], ...] = (
     StockOperation,
     StockMovement,
     LedgerMovement,
+    ExpiryListing,
+    ReducedLabel,
     OrderRow,
     OrderAddress,
     OrderListing,
@@ -180,6 +183,7 @@ __all__ = [
     "ConsignmentListingDirectory",
     "ConsignmentRow",
     "CustomerAccount",
+    "ExpiryListing",
     "FacetListing",
     "FacetListingDirectory",
     "FacetName",
@@ -225,6 +229,7 @@ __all__ = [
     "QuoteListing",
     "QuoteListingDirectory",
     "RecoveryCheckpoint",
+    "ReducedLabel",
     "Repair",
     "RestoredTill",
     "SalesSum",

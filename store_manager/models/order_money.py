@@ -83,6 +83,10 @@ class FlagKind(TextEnum):
     """A gift card was loaded with more than was paid. `expected` is the load, and `actual` the part that was paid."""
     NO_METHOD = "NO_METHOD"
     """A payment has no method, in a sale whose seller may not load a gift card with such a payment."""
+    LABEL_INVALID = "LABEL_INVALID"
+    """The store would have refused the reduced label whose code is `actual`."""
+    LABEL_OVERUSED = "LABEL_OVERUSED"
+    """A reduced label for `expected` units has now sold `actual` units. An online sale can have this flag, too."""
 
 
 def read_amounts(stored: Mapping[str, str]) -> dict[str, Decimal]:

@@ -18,13 +18,13 @@ from store_manager.http.fields import FlagField, IdField, MoneyField, PercentFie
 from store_manager.http.representations import Input, fields_on_create, given_field
 from store_manager.models import OrderAddress, OrderRow, Product
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.models.exposure import changeable_columns, fixed_columns
+from store_manager.models.exposure import RARELY_SET, changeable_columns, fixed_columns
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
-from store_manager.services.orders import lifecycle, line_notes
+from store_manager.services.orders import lifecycle, line_notes, reduced_labels
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, QuoteUse, find_product_ids, have_open_prices
 from store_manager.services.orders.line_notes import MAX_ITEM_NOTE_LENGTH, MAX_LENGTH_OF_ALL_NOTES
 from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
@@ -103,6 +103,19 @@ NEW_ITEM = Input(
         "unit_price": given_field(Product.column("price"), required=False),
         "note": given_field(
             OrderRow.column("line_note"), required=False, maxLength=MAX_ITEM_NOTE_LENGTH, format="code"
+        ),
+    },
+    example=ITEM_EXAMPLE,
+)
+SALE_ITEM = Input(
+    "NewSaleItem",
+    {
+        **NEW_ITEM.model,
+        "reduced_label": TextField(
+            description="The code from `POST /reduced-labels` on these units. They cost its price, and get no "
+            "promotion or group price. List the product's other units as another item",
+            limits={"minLength": 1, "maxLength": 64, **RARELY_SET},
+            example="RL261122481516",
         ),
     },
     example=ITEM_EXAMPLE,
@@ -206,7 +219,7 @@ GIFT_CARDS = restx.List(
     restx.Nested(CARD_LOAD.model), max_items=MAX_GIFT_CARDS, description="Gift cards to sell, without tax or discount"
 )
 SALE_ITEMS = restx.List(
-    restx.Nested(NEW_ITEM.model), max_items=MAX_LINES, description="The products; may be empty if gift cards are sold"
+    restx.Nested(SALE_ITEM.model), max_items=MAX_LINES, description="The products; may be empty if gift cards are sold"
 )
 TENDER = Input(
     "Tender",
@@ -366,6 +379,8 @@ def _read_items(given: list[dict[str, Any]]) -> list[Item]:
     for item in _add_product_ids(given, "items"):
         if "line_note" in item:
             item["note"] = line_notes.clean(item.pop("line_note")) or ""
+        if "reduced_label" in item:
+            item["reduced_label"] = reduced_labels.clean_code(item["reduced_label"])
         items.append(Item(**item))
     return items
 

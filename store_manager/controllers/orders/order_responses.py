@@ -246,6 +246,7 @@ ORDER_LINE = Representation(
             example="34.99",
             **OPTIONAL,
         ),
+        **shown_fields(OrderRow, only=("reduced_label",), under="row"),
     },
 )
 REFUNDED_ITEM = Representation(
@@ -424,7 +425,7 @@ ORDER = single_order(
         "received_at": TimeField(
             attribute="terms.received_at", description="When an offline sale arrived, UTC", **OPTIONAL
         ),
-        "flags": _list_of(FLAG, "What a manager should check in an offline sale", "terms.flags"),
+        "flags": _list_of(FLAG, "What a manager should check, mostly in an offline sale", "terms.flags"),
         "reviews": _list_of(
             REVIEW,
             "One entry once a manager has cleared the flags",

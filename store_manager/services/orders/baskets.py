@@ -28,7 +28,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
-from store_manager.services.orders import former_cents, group_prices, promotion_lines
+from store_manager.services.orders import former_cents, group_prices, promotion_lines, reduced_labels
 from store_manager.services.orders.offerings import Offering
 from store_manager.services.shop import locations, shop, tax_parts
 from store_manager.services.system import upgrades
@@ -36,10 +36,11 @@ from store_manager.services.text import normalization
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from datetime import datetime, tzinfo
     from decimal import Decimal
 
+    from store_manager.models.expiries import ReducedLabel
     from store_manager.models.order_money import Discount
     from store_manager.models.products import Product
     from store_manager.models.users import User
@@ -71,6 +72,8 @@ class Item:
     """The SKU by which the caller has named the product, if any."""
     is_quoted: bool = False
     """Whether a saved quote has promised its `price`."""
+    reduced_label: str | None = None
+    """The code of the label on all its units."""
 
     def __post_init__(self) -> None:
         """Refuse any other quantity before something is written."""
@@ -136,6 +139,13 @@ class Basket:
     quote: QuoteUse | None = None
     promise: Promise | None = None
     """What `quoted_baskets` has found for the `quote`. Its discounts apply before `discounts`."""
+    labels: Mapping[str, ReducedLabel] = field(default_factory=dict)
+    """The reduced labels that `with_labels` has found for the items, by code."""
+
+    def label_of(self, item: Item) -> ReducedLabel | None:
+        """Return the label that an item names, if that was found and is for its product."""
+        label = self.labels.get(item.reduced_label or "")
+        return label if label and label.product_id == item.product_id else None
 
 
 class Draft(NamedTuple):
@@ -169,12 +179,30 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     if invalid:
         raise ReferenceInvalid("The order names a user or products that don't exist.", invalid)
     check_items(enumerate(basket.items), found)
+    basket = with_labels(basket)
+    for number, problem in list_invalid_labels(basket, at):
+        raise field_error(f"items[{number}].reduced_label", problem)
     if basket.promotions:
         promotion_lines.require_codes(basket.promotions.codes, at, basket.location)
     order = build_order(basket, order_id, at, found, user)
     check_discounts(order, count=len(basket.discounts))
     check_total(order, basket.expected_total)
     return Draft(order, found)
+
+
+def with_labels(basket: Basket) -> Basket:
+    """Return a basket with the reduced labels that its items name. One that names none costs no statement."""
+    codes = [item.reduced_label for item in basket.items if item.reduced_label]
+    return replace(basket, labels=reduced_labels.find_many(basket.location, codes)) if codes else basket
+
+
+def list_invalid_labels(basket: Basket, at: datetime) -> Iterator[tuple[int, str]]:
+    """Yield the number of each item whose reduced label is not valid at this time (naive UTC), and why."""
+    for number, item in enumerate(basket.items):
+        if item.reduced_label:
+            day = reduced_labels.today_at(basket.location, basket.timezone, at)
+            if problem := reduced_labels.explain_invalid(basket.label_of(item), day):
+                yield number, problem
 
 
 def check_items(numbered: Iterable[tuple[int, Item]], found: Mapping[UUID, Product]) -> None:
@@ -235,6 +263,9 @@ def build_order(
         build_line(order_id, number, found[item.product_id], item, rates[item.product_id], at=at, found=found)
         for number, item in enumerate(basket.items)
     ]
+    for line, item in zip(lines, basket.items, strict=True):
+        if basket.label_of(item):
+            line.reduced_label = item.reduced_label
     for load in basket.gift_cards:
         lines.append(_build_card_line(order_id, len(lines), load, allows_unknown=allows_unknown_cards))
     made_by = callers.caller_name()
@@ -260,24 +291,30 @@ def build_order(
         settled=False,
     )
     terms.discounts = tuple(basket.discounts)
-    offering = find_offering(basket, lines[0], found, promotions_of)
+    offering = find_offering(basket, lines[0], found, promotions_of, lines)
     return price_with_offers(lines, terms, basket.currency, offering, basket.promise, basket.expected_total)
 
 
 def find_offering(
-    basket: Basket, head: OrderRow, found: Mapping[UUID, Product], settings: Shop | None = None
+    basket: Basket,
+    head: OrderRow,
+    found: Mapping[UUID, Product],
+    settings: Shop | None = None,
+    lines: Sequence[OrderRow] = (),
 ) -> Offering | None:
     """Return what decides the savings of a basket, or None if it gets none. `head` has its time and its group.
 
-    The offers of a quote apply even if the request asks for no promotions.
+    The offers of a quote, and the reduced labels of the `lines`, apply even if the request asks for no promotions.
     """
     asked, promise = basket.promotions, basket.promise
-    if asked is None and not (promise and promise.has_offers):
+    if asked is None and not (basket.labels or (promise and promise.has_offers)):
         return None
     settings = settings or shop.current()
     running = promotion_lines.find_running(asked, settings, head.created_at, basket.location, promise)
     groups = group_prices.of_basket(head, settings, promise.offers if promise else ())
-    return Offering(settings, found, running, groups, promise, asked.given if asked else None, asked is not None)
+    by_labels = list(reduced_labels.list_savings(lines, basket.labels, basket.currency, settings.language))
+    given = asked.given if asked else None
+    return Offering(settings, found, running, groups, promise, given, asked is not None, by_labels)
 
 
 def find_terms(

@@ -28,6 +28,7 @@ class Offering:
 
     `running` are the offers of its time, place and codes, for any customer. With `given` savings, the lines get these.
     Unless promotions were asked for, none are running, and only those of the quote apply.
+    `by_labels` is what reduced labels take off. Their lines get no offer.
     """
 
     settings: Shop
@@ -37,6 +38,7 @@ class Offering:
     promise: Promise | None = None
     given: Sequence[GivenSaving] | None = None
     is_asked: bool = True
+    by_labels: Sequence[GivenSaving] = ()
 
     @cached_property
     def offers(self) -> list[Offer]:

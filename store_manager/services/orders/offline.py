@@ -30,6 +30,7 @@ from store_manager.services.orders import (
     offline_quotes,
     payment_entries,
     promotion_lines,
+    reduced_labels,
     store_credit,
     unpaid_loads,
 )
@@ -104,7 +105,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     flags = list(_flag_removals(sale.origin))
     stamp = _make_stamp(sale, now, flags)
     basket = replace(sale.basket, location=_choose_location(sale.location, stamp.location, flags))
-    basket = offline_quotes.apply(basket, now, flags)
+    basket = baskets.with_labels(offline_quotes.apply(basket, now, flags))
     found, user = baskets.read_references(basket)
     if sale.is_locked:
         flags.insert(0, Flag(FlagKind.LOCKED))
@@ -115,6 +116,8 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     # The seller chooses the time of the sale, and could choose one at which a price was reduced.
     trusted_at = stamp.at if sale.may_discount else now
     flags += _compare_items(basket.items, found, stamp.at, trusted_at)
+    for line, _ in baskets.list_invalid_labels(basket, trusted_at):
+        flags.append(Flag(FlagKind.LABEL_INVALID, line, actual=basket.items[line].reduced_label))
     for item in basket.items:
         product = found.get(item.product_id)
         if not _can_be_sold(product):
@@ -123,7 +126,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     flags += _flag_unknown_cards(order)
     order, quoted_discounts = offline_quotes.compare(basket, order, flags)
     flags += _compare_discounts(order, sale, first=quoted_discounts)
-    if basket.promotions and (offering := baskets.find_offering(basket, order.head, found)):
+    if basket.promotions and (offering := baskets.find_offering(basket, order.head, found, lines=order.lines)):
         flags += promotion_lines.list_flags(order, offering, basket.promotions.codes, trusted_at, baskets.price)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
@@ -427,6 +430,7 @@ def complete(order: Order) -> Order | None:
     payments, of_cards = debit_cards(order)
     flags += of_cards
     flags += offline_quotes.claim(order)
+    flags += reduced_labels.claim(order)
     flags += unpaid_loads.list_flags(order, payments)
     order_listings.add(order)
     sales_sums.note_change(head.created_at)

@@ -78,7 +78,7 @@ def apply(
     given = offering.given
     if given is not None:
         by_line = _add_up(given, lines, currency)
-    named = [*(offering.promise.list_savings() if offering.promise else ()), *(given or ())]
+    named = [*(offering.promise.list_savings() if offering.promise else ()), *(given or ()), *offering.by_labels]
     applied = _list_applied(offering, named, by_line, lines)
     marked = lots.mark(_with_savings(lines, by_line), saved)
     # Without a version, a server of 1.5.0 would leave the whole savings on a line that shrinks.
@@ -118,7 +118,7 @@ def describe_goods(lines: Sequence[OrderRow], offering: Offering, location: str)
     goods = {}
     for row in (line.as_sold for line in lines):
         product = offering.products.get(row.product_id)  # a gift card has none
-        if product and row.quantity:
+        if product and row.quantity and not row.reduced_label:
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
             goods[row.line] = savings.Line(
@@ -134,6 +134,14 @@ def describe_goods(lines: Sequence[OrderRow], offering: Offering, location: str)
 
 
 def _compute(
+    offering: Offering, lines: Sequence[OrderRow], terms: Terms, currency: str, price: _Price
+) -> tuple[_ByLine, list[savings.Saving]]:
+    """Do as `_search`, and add the savings of reduced labels."""
+    by_line, saved = _search(offering, lines, terms, currency, price)
+    return by_line | _add_up(offering.by_labels, lines, currency), saved
+
+
+def _search(
     offering: Offering, lines: Sequence[OrderRow], terms: Terms, currency: str, price: _Price
 ) -> tuple[_ByLine, list[savings.Saving]]:
     """Return the savings of the lines, and what the offers take of all units together.

@@ -86,8 +86,8 @@ def _allot(quote: SavedQuote, items: Sequence[Item], chosen: Sequence[int | None
 
 
 def fits(item: Item, line: QuotedLine) -> bool:
-    """Tell whether an item can get the price of a quote's line."""
-    return item.product_id == line.product_id and item.price in (None, line.unit_price)
+    """Tell whether an item can get the price of a quote's line. One with a reduced label has that label's."""
+    return not item.reduced_label and item.product_id == line.product_id and item.price in (None, line.unit_price)
 
 
 def _choose_line(left: dict[int, int], units: int, item_number: int) -> int:

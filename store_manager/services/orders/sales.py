@@ -27,7 +27,15 @@ from store_manager.models.orders import Order, OrderStatus, number_of
 from store_manager.money import ZERO
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
-from store_manager.services.orders import offline, payment_entries, pending, quoted_baskets, settling, sold_units
+from store_manager.services.orders import (
+    offline,
+    payment_entries,
+    pending,
+    quoted_baskets,
+    reduced_labels,
+    settling,
+    sold_units,
+)
 from store_manager.services.requests import outcomes
 from store_manager.services.stock import balances, reservations
 from store_manager.utils import parallel
@@ -119,9 +127,11 @@ def _decide(
         return pending.reject(order, [], again, is_listed=is_listed)
     if not is_listed:
         add_to_listings()
+    flags = reduced_labels.claim(order)  # sends nothing without a label
+    terms = replace(order.terms, flags=tuple(flags)) if flags else order.terms
     sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
     # 5. Make the order paid and FULFILLED. From here on it is sold.
-    sold = order_rows.complete_sale(order, payments, order.terms, at=clocks.now(), values=taken.values)
+    sold = order_rows.complete_sale(order, payments, terms, at=clocks.now(), values=taken.values)
     return sold or pending.resume(order, again)
 
 

@@ -20,7 +20,7 @@ from store_manager.models.order_money import EntryKind, Link, Purpose
 from store_manager.models.orders import OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.indexes import sales_sums
-from store_manager.services.orders import exchanges, lifecycle, links, offline, settling
+from store_manager.services.orders import exchanges, lifecycle, links, offline, reduced_labels, settling
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -79,6 +79,7 @@ def _complete_sale(sale: Order) -> Order:
         paid_at = _settle_return(sale)
         with callers.acting_for(sale.name_for(OrderStatus.PENDING)):
             payments, flags = offline.debit_cards(sale)
+        flags += reduced_labels.claim(sale)
         payments = [replace(payment, at=paid_at) for payment in payments]
         sales_sums.note_change(sale.head.created_at)
         sold = order_rows.complete_sale(sale, payments, replace(sale.terms, flags=tuple(flags)), at=clocks.now())

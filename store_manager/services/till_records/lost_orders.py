@@ -25,7 +25,15 @@ from store_manager.models.stocks import Action, StockPlace
 from store_manager.models.till_records import Remark
 from store_manager.services.indexes import change_log, order_listings, sales_sums
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import credit_notes, effects, lifecycle, quote_claims, settling, stock_replay
+from store_manager.services.orders import (
+    credit_notes,
+    effects,
+    lifecycle,
+    quote_claims,
+    reduced_labels,
+    settling,
+    stock_replay,
+)
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, flows, reservations
 from store_manager.services.stock.operations import Operation
@@ -64,6 +72,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         remarks = _move_units(order, restored_at)
     remarks |= _move_cards(order)
     quote_claims.try_to_claim(order)
+    reduced_labels.note_uses(order)
     printed = {one.entry: one for one in record.postings}
     for booking in (one.booking for one in effects.books_of(order)):
         lost_postings.book(booking, printed.get(booking.entries[0].number), record)
