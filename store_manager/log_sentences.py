@@ -38,6 +38,8 @@ SENTENCES = {
     "interim_backup_failed": "The latest work could not be backed up.",
     "journal_sums_failed": "The sums of the accounting journal could not be made.",
     "journal_sums_put_off": "The sums of the accounting journal are put off.",
+    "lists_failed": "The lists of products for the reports could not be made.",
+    "lists_put_off": "The lists of products for the reports are put off.",
     "kept_backups_not_shared": "The list of the backups to keep could not be stored in the database.",
     "machine_not_watched": "The machine's disk could not be checked.",
     "mail_failed": "The sending of e-mail has failed.",

@@ -172,6 +172,10 @@ class ShopVersion(StoreModel):
     """The row of `product_photos`."""
     renamings = columns.List(columns.UserDefinedType(NameChange))
     """The latest ones, in the order in which they began."""
+    minimum_stock = columns.Integer()
+    """Null until the owner sets it."""
+    category_minimums = columns.Map(columns.Text, columns.Integer)
+    minimums_changed_at = columns.DateTime()
     currency = columns.Text()
     currency_stage = columns.Text()
 

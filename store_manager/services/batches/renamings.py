@@ -30,7 +30,7 @@ from store_manager.services.batches.lines import VALUES, Line
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
 from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.shop import facets, former_names, locations, promotions, shop
+from store_manager.services.shop import facets, former_names, locations, minimums, promotions, shop
 from store_manager.services.shop.former_names import Renaming
 from store_manager.services.system import leases, upgrades
 from store_manager.services.text import normalization
@@ -149,6 +149,7 @@ def _begin(wanted: Renaming, key: IdempotencyKey | None, settings: Shop, *, may_
             message = f"There is a {noun} {taken} already. With `merge`, both become one and share their offers."
             raise Conflict(message, param="merge")
         wanted = replace(wanted, name=taken)
+    settings = minimums.follow(settings, wanted)
     ended = [one for one in settings.renamings if one.ended_at]
     forgotten = ended[: max(len(ended) + 1 - MAX_KEPT, 0)]
     return replace(settings, renamings=(*(one for one in settings.renamings if one not in forgotten), wanted))

@@ -1,6 +1,6 @@
 """The lists of products with few available units, by which the report finds them among any number of others.
 
-A product is in the list `OWN` while fewer units are available than its own minimum, and in one for each of `STEPS`
+A product is in the list `OWN` while fewer units are available than its minimum, and in one for each of `STEPS`
 while fewer are than that. Only a change that leads below such a bound, or back, costs a statement.
 It is in the list `SHORT` while its stock is short, also once it is retired.
 
@@ -11,9 +11,11 @@ Invariant: every product on sale is in each list in which it belongs. It may be 
 over, and removes it there. Two rules keep this true without a lock:
 
 - A product is listed before it has to be: when it is created or first counted at a branch, before the write by which
-  its units fall below a bound, and before its minimum is raised.
+  its units fall below a bound, and before a change of the product raises its minimum.
 - A removal has no effect on rows of the last two minutes. Requests are shorter, so it never hides a row that was
   written for a change of which the remover could not know.
+
+The exception is `OWN` after the minimum of a category or the shop has changed, until `low_stock_filling` has run.
 """
 
 from __future__ import annotations
@@ -24,6 +26,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import low_stock as low_stock_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import shared_writes
 from store_manager.dao import stocks as stock_rows
@@ -35,7 +38,8 @@ from store_manager.models.products import Product
 from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.services.indexes.indexed_resources import IndexedResource, send_by_partition
 from store_manager.services.requests import outcomes
-from store_manager.services.shop import shop
+from store_manager.services.shop import minimums, shop
+from store_manager.services.system import restores
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -48,7 +52,9 @@ if TYPE_CHECKING:
     from store_manager.services.shop.values import Shop
 
 DEFAULT_LOW = 10
-"""The minimum of a product without its own, in the quantity that its price is for: 10 pieces, or 10 kilograms."""
+
+FILLED_FOR = "low_stock_filled_for"
+"""The metadata entry that says for which minimums the list `OWN` was last filled."""
 
 OWN, SHORT = "own", "short"
 STEPS = {str(step): step for step in (1, 10, 100, 1_000)}
@@ -57,17 +63,24 @@ BRANCH_STEPS = ("1", "10")
 """Those that a branch has. So many of its products have fewer than 100 units that a list would save nothing."""
 
 
-def minimum_of(product: Product) -> int:
-    """Return with how many available units the stock of a product is not low, by its own minimum or none."""
-    return DEFAULT_LOW * product.price_per if product.low_stock_at is None else product.low_stock_at
+def describe_filling(settings: Shop) -> str:
+    """Return the value of `FILLED_FOR` for these settings. It changes with a restore, which may lack filled rows."""
+    return f"{settings.minimums_changed_at:%Y-%m-%dT%H:%M:%S} {restores.find_time()}"
+
+
+def has_all_own(settings: Shop) -> bool:
+    """Tell whether the list `OWN` has every product that is low by these settings."""
+    return settings.minimums_changed_at is None or metadata_rows.find(FILLED_FOR) == describe_filling(settings)
 
 
 def find_list(below: int | None, location: str = MAIN) -> str | None:
     """Return the smallest list that has all products with fewer available units, None if only that of all has them.
 
-    None stands for each product's own minimum.
+    None stands for each product's minimum.
     """
-    return OWN if below is None else next((name for name in _lists_at(location) if below <= STEPS.get(name, 0)), None)
+    if below is None:
+        return OWN if has_all_own(shop.current()) else None
+    return next((name for name in _lists_at(location) if below <= STEPS.get(name, 0)), None)
 
 
 def scope_of(name: str, location: str) -> str:
@@ -77,7 +90,9 @@ def scope_of(name: str, location: str) -> str:
 
 def belongs(product: Product, name: str, available: int | None) -> bool:
     """Tell whether a product with this many available units belongs in a list; None is a branch without its stock."""
-    return available is not None and available < (STEPS.get(name) or minimum_of(product)) and _has_stock(product)
+    return (
+        available is not None and available < (STEPS.get(name) or minimums.of_product(product)) and _has_stock(product)
+    )
 
 
 def _has_stock(product: Product) -> bool:
@@ -111,19 +126,24 @@ class _Stocked(NamedTuple):
     product: Product
     available: dict[str, int]
     short_at: list[str]
+    has_all_own: bool
 
     def list_rows(self) -> list[IndexRow]:
-        low = [row for location, units in self.available.items() for row in _rows_of(self.product, location, units)]
+        """Return the rows that it must have. While `OWN` is being filled, only a product's own minimum needs one."""
+        is_filled = self.has_all_own or self.product.low_stock_at is not None
+        product = self.product if is_filled else self.product.replace(low_stock_at=0)
+        low = [row for location, units in self.available.items() for row in _rows_of(product, location, units)]
         return low + _short_rows_of(self.product, self.short_at)
 
 
-def _join(product: Product, found: Collection[Stock]) -> _Stocked:
+def _join(product: Product, found: Collection[Stock], *, is_filled: bool) -> _Stocked:
     changed_at = max(filter(None, [product.updated_at, *(stock.updated_at for stock in found)]), default=None)
     available = {stock.place.location: stock.available for stock in found}
     return _Stocked(
         product.replace(updated_at=changed_at),
         {MAIN: 0} | available,
         [stock.place.location for stock in found if stock.short],
+        is_filled,
     )
 
 
@@ -134,7 +154,7 @@ def _list_locations() -> list[str]:
 def _find(key: UUID, *, serial: bool = False) -> _Stocked | None:
     product = product_rows.find(key, serial=serial)
     found = (stock_rows.find(stock_id_of(key, location), serial=serial) for location in _list_locations())
-    return None if product is None else _join(product, list(filter(None, found)))
+    return None if product is None else _join(product, list(filter(None, found)), is_filled=has_all_own(shop.current()))
 
 
 def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
@@ -143,7 +163,8 @@ def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
     counted: dict[UUID, list[Stock]] = {key: [] for key in found}
     for stock in stock_rows.find_many(stock_id_of(key, location) for key in found for location in locations).values():
         counted[stock.place.product_id].append(stock)
-    return {key: _join(product, counted[key]) for key, product in found.items()}
+    is_filled = has_all_own(shop.current())
+    return {key: _join(product, counted[key], is_filled=is_filled) for key, product in found.items()}
 
 
 INDEXED = IndexedResource[_Stocked](
@@ -160,9 +181,18 @@ INDEXED.index(low_stock_rows.TABLE, _Stocked.list_rows, is_exact=False)
 def fill_newer_lists(product_ids: Iterable[UUID]) -> None:
     """Put products into the lists that older releases lacked: those of branches, and `SHORT`. Idempotent."""
     branches, needed = _branches_of(shop.current()), list[IndexRow]()
-    for product, available, short_at in _find_many(product_ids).values():
+    for product, available, short_at, _ in _find_many(product_ids).values():
         needed += [row for location in branches for row in _rows_of(product, location, available.get(location))]
         needed += _short_rows_of(product, short_at)
+    _send([row.addition() for row in needed])
+
+
+def fill_own(product_ids: Iterable[UUID]) -> None:
+    """Put those of these products that are low into the lists `OWN`. Idempotent."""
+    needed: list[IndexRow] = []
+    for product, available, *_ in _find_many(product_ids).values():
+        low_at = (location for location, units in available.items() if belongs(product, OWN, units))
+        needed += low_stock_rows.rows_of(product, [scope_of(OWN, location) for location in low_at])
     _send([row.addition() for row in needed])
 
 
@@ -205,9 +235,9 @@ def add_before_shortage(place: StockPlace, product: Product | None) -> None:
             low_stock_rows.add(needed)
 
 
-def add_before_raise(product: Product, low_stock_at: int | None) -> None:
+def add_before_raise(product: Product, after: Product) -> None:
     """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
-    if minimum_of(product.replace(low_stock_at=low_stock_at)) > minimum_of(product):
+    if minimums.of_product(after) > minimums.of_product(product):
         with outcomes.preparing():
             low_stock_rows.add(low_stock_rows.rows_of(product, [OWN]))
         scopes = [scope_of(OWN, location) for location in _branches_of(shop.read())]

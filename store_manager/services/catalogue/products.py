@@ -177,7 +177,7 @@ class _Products(UniqueResource[Product]):
         """Also fix the currency, keep the former cost and SKU, and list a stock that a higher minimum may make low."""
         if row.currency and not (currencies.is_fixed() or sample_products.is_untouched(row.replace(**values))):
             currencies.fix(row.currency)
-        low_stock.add_before_raise(row, values.get("low_stock_at", row.low_stock_at))
+        low_stock.add_before_raise(row, row.replace(**values))
         low_stock.add_before_return(row, row.replace(**values))
         if row.replace(**values).estimated_cost != row.estimated_cost:
             with outcomes.preparing():

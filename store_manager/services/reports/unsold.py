@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock, StockPlace
+    from store_manager.services.catalogue.selections import Selection
     from store_manager.services.reports.sales import DayRange
 
 _FINDS = ("COUNTED", MovementReason.CORRECTION, MovementReason.FOUND)
@@ -57,8 +58,8 @@ def _list_sold(days: DayRange) -> frozenset[object]:
     return frozenset(key for key, sold in totals.items() if sold.orders or sold.units > 0)
 
 
-def find_page(days: DayRange, *, limit: int, cursor: str | None) -> paging.Page[UnsoldStock]:
-    """Return a page of the stocks whose product was there on all these days, and was not sold.
+def find_page(days: DayRange, selection: Selection, *, limit: int, cursor: str | None) -> paging.Page[UnsoldStock]:
+    """Return a page of the stocks whose product is selected, was there on all these days, and was not sold.
 
     In the whole chain, a sale at any location counts, and so do the units of any and those in transit.
     Raises `ReportNotReady`.
@@ -82,7 +83,9 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> paging.Page[
 
     def describe(product_ids: list[UUID], codes: list[str], /) -> Iterator[tuple[StockPlace, UnsoldStock | None]]:
         stocks = list(filter(has_no_sale, stock_scans.list_stocks(product_ids, codes)))
-        products, basis = stock_scans.find_products({stock.place.product_id for stock in stocks}), Basis.of()
+        found = stock_scans.find_products({stock.place.product_id for stock in stocks})
+        products = {key: product for key, product in found.items() if selection.matches(product)}
+        basis = Basis.of()
         valued = valuations.find(products.keys(), basis)
 
         def describe_stock(stock: Stock) -> UnsoldStock | None:

@@ -154,6 +154,9 @@ def change(
             on_valid(after)
             return before
         validation.require_valid(before, after)
+        if (after.minimum_stock, after.minimums_by_category) != (before.minimum_stock, before.minimums_by_category):
+            upgrades.require_finished("A minimum for a category or the shop")
+            after = replace(after, minimums_changed_at=clocks.now())
         for till in sorted({one.till for one in before.tills} - {one.till for one in after.tills}):
             require_removable(till)
         on_valid(after)

@@ -11,7 +11,7 @@ from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.models.shop import NameChange, PaymentMethod
 from store_manager.services.indexes import change_plans
 from store_manager.services.shop.former_names import Renaming
-from store_manager.services.shop.values import OwnMethod, Shop
+from store_manager.services.shop.values import CategoryMinimum, OwnMethod, Shop
 
 if TYPE_CHECKING:
     from store_manager.models.changes import Change
@@ -25,6 +25,8 @@ FOR_INVOICES = ("street", "postcode", "city", "country", "tax_number", "invoice_
 
 FOR_PAPERS = ("province", "iban", "logo_id")
 """Further details for papers. Each has a column."""
+
+MINIMUMS = ("minimum_stock", "category_minimums", "minimums_changed_at")
 
 
 def from_row(row: ShopVersion, known: Shop) -> Shop:
@@ -41,6 +43,9 @@ def from_row(row: ShopVersion, known: Shop) -> Shop:
         payment_methods=tuple(
             OwnMethod(one.method, one.name, one.method in row.methods_keeping_excess) for one in row.payment_methods
         ),
+        minimum_stock=row.minimum_stock,
+        category_minimums=tuple(CategoryMinimum(*entry) for entry in row.category_minimums.items()),
+        minimums_changed_at=row.minimums_changed_at,
         **{name: row[name] for name in (*FOR_INVOICES, *FOR_PAPERS)},
     )
 
@@ -54,7 +59,7 @@ def _read_promotions(row: ShopVersion, known: Shop) -> tuple[Promotion, ...]:
 def insert(shop: Shop, listed: Change | None) -> bool:
     """Store a version, with its row in the list of changes. Return False if another request has stored it first."""
     names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods", "quote_days", "renamings"}
-    defaults = {name: getattr(Shop, name) for name in names}
+    defaults = {name: getattr(Shop, name) for name in (*names, *MINIMUMS)}
     document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
     columns = {name: getattr(shop, name) for name in names - {"promotions", "payment_methods"} if getattr(shop, name)}
     if shop.quote_days == Shop.quote_days:  # null stands for the default, as in the JSON
@@ -67,6 +72,12 @@ def insert(shop: Shop, listed: Change | None) -> bool:
         columns["renamings"] = [NameChange(**asdict(one)) for one in shop.renamings]
     if shop.set_up_days:
         columns["set_up_until"] = shop.set_up_days
+    if shop.minimum_stock is not None:
+        columns["minimum_stock"] = shop.minimum_stock
+    if shop.category_minimums:
+        columns["category_minimums"] = {one.category: one.minimum for one in shop.category_minimums}
+    if shop.minimums_changed_at:
+        columns["minimums_changed_at"] = shop.minimums_changed_at
     change_id = uuid4()
     write = partial(shop_version_rows.insert, shop.version, document or "{}", change_id=change_id, **columns)
     return change_plans.make(listed, write, plan_id=change_id, shop_version=shop.version)

@@ -9,6 +9,7 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.errors import FieldError, RequestInvalid, field_error
 from store_manager.models.claims import ResourceState
+from store_manager.services.shop import facets
 from store_manager.services.shop.values import Location, Shop, Till
 from store_manager.services.text import normalization
 
@@ -63,6 +64,7 @@ def _find_repeats(shop: Shop) -> Iterator[FieldError]:
         "tax_classes[{}].name": [normalization.normalize_category(one.name) for one in shop.tax_classes],
         "tills[{}].till": [one.till for one in shop.tills],
         "accounts[{}].account": [one.account for one in shop.accounts],
+        "category_minimums[{}].category": [facets.key_of(one.category) for one in shop.category_minimums],
         "favourites[{}]": list(shop.favourites),
         "saved_discounts[{}].name": [normalization.normalize_category(one.name) for one in shop.saved_discounts],
         "payment_methods[{}].method": [one.method for one in shop.payment_methods],

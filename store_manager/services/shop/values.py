@@ -113,6 +113,19 @@ class OwnMethod:
         return cls(**given)
 
 
+@dataclass(frozen=True)
+class CategoryMinimum:
+    """The minimum stock of those products of a category that have none of their own."""
+
+    category: str
+    minimum: int
+
+    @classmethod
+    def from_json(cls, given: dict[str, Any]) -> CategoryMinimum:
+        """Return the minimum of a request."""
+        return cls(**given)
+
+
 @dataclass
 class Shop(JsonValue):
     """One version of the settings. Version 0 is a shop that has configured nothing."""
@@ -157,6 +170,10 @@ class Shop(JsonValue):
     province: str | None = None
     iban: str | None = None
     logo_id: UUID | None = None
+    minimum_stock: int | None = None
+    """The owner's choice. `minimums.of_shop` returns the minimum that applies."""
+    category_minimums: tuple[CategoryMinimum, ...] = ()
+    minimums_changed_at: datetime | None = None
     updated_at: datetime | None = None
     updated_by: str | None = None
     timezone: str | None = None
@@ -194,6 +211,11 @@ class Shop(JsonValue):
         """The promotions in the form for computing, with today's names of their categories and groups."""
         since = former_names.list_since(self.renamings, self.updated_at)
         return tuple(savings.offer_of(former_names.follow_in(since, one)) for one in self.promotions)
+
+    @cached_property
+    def minimums_by_category(self) -> dict[str, int]:
+        """The `category_minimums` by the keys of their categories."""
+        return {facets.key_of(one.category): one.minimum for one in self.category_minimums}
 
     @property
     def running_renamings(self) -> list[Renaming]:

@@ -21,7 +21,7 @@ from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue import products as catalogue
 from store_manager.services.requests import paging
 from store_manager.services.requests.paging import Page
-from store_manager.services.shop import shop
+from store_manager.services.shop import minimums, shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.group_commit import build_head
 from store_manager.services.stock.operations import Balance
@@ -66,6 +66,11 @@ class StockLine:
     def available(self) -> int:
         """The units or packs that can be sold."""
         return (self.in_packs or self.stock).available
+
+    @property
+    def minimum(self) -> int:
+        """With fewer available units, the stock is low. A pack has no stock of its own, and so no minimum."""
+        return minimums.of_product(self.product) if self.product.tracked else 0
 
     @property
     def is_on_sale(self) -> bool:
@@ -172,7 +177,7 @@ def find_low(
 ) -> Page[StockLine]:
     """Return a page of the products on sale with fewer than `below` available units, newest first.
 
-    Without `below`, each product's own minimum counts, or `low_stock.DEFAULT_LOW`. The lists of a branch have only the
+    Without `below`, each product's minimum counts. The lists of a branch have only the
     products that were `counted` there, so any other report on a branch reads all products.
     With `short`, the page has the products that are short, whatever their minimum, or only the others.
     The short ones include the retired products for which orders wait.
@@ -187,7 +192,7 @@ def find_low(
         listed_with = available if line.counted or location == MAIN else None
         if name and not (line.stock.short if short else low_stock.belongs(line.product, name, listed_with)):
             outdated.append(line.product)
-        is_low = available < below if below else short or available < low_stock.minimum_of(line.product)
+        is_low = available < below if below else short or available < line.minimum
         is_wanted = counted in (None, line.counted) and short in (None, bool(line.stock.short))
         is_shown = line.is_on_sale or (bool(short) and catalogue.is_awaited(line.product, line.stock))
         return is_low and is_wanted and is_shown and bool(line.product.tracked)

@@ -14,7 +14,7 @@ import structlog
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.batches import renamings
-from store_manager.services.catalogue import supplier_names
+from store_manager.services.catalogue import low_stock_filling, supplier_names
 from store_manager.services.events import deliveries, watermark
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
@@ -58,6 +58,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
     valuing = valuations.BackgroundValuations()
     watch_s = alarm_mails.INTERVAL_S if settings.store_address else 0
     closing_s = automatic_closings.INTERVAL_S if interval_s else 0
+    filling_s = low_stock_filling.INTERVAL_S if interval_s else 0
     return [
         Job("webhooks", sending.start_passes, deliveries.PASS_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
         Job("commits", sending.wait_and_send, deliveries.AT_ONCE_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
@@ -73,6 +74,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
             "supplier-names", supplier_names.catch_up, supplier_names.INTERVAL_S, "renaming_put_off", "renaming_put_off"
         ),
         Job("renamings", renamings.catch_up, renamings.INTERVAL_S, "renaming_put_off", "renaming_put_off"),
+        Job("minimums", low_stock_filling.catch_up, filling_s, "lists_put_off", "lists_failed"),
         Job("addresses", address_expiry.run_daily_pass, address_expiry.INTERVAL_S, "expiry_put_off", "expiry_failed"),
         Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),

@@ -43,6 +43,7 @@ def lose_database(*_, **__):
     "log sales_sums_put_off: The sums of sales are put off. No node responds.",
     "log journal_sums_put_off: The sums of the accounting journal are put off. No node responds.",
     "log valuations_put_off: The valuation of stocks is put off. No node responds.",
+    "log lists_put_off: The lists of products for the reports are put off. No node responds.",
     "log closing_put_off: The closing of a month is put off. No node responds.",
     "log renaming_put_off: A renaming is put off. No node responds.",
     "log expiry_put_off: The removal of old addresses is put off. No node responds.",

@@ -79,6 +79,7 @@ def test_no_json_object_gains_or_loses_a_field():
         *storage._IN_COLUMNS,
         *FOR_INVOICES,
         *FOR_PAPERS,
+        *storage.MINIMUMS,
         "promotions_id",
         "payment_methods",
         "quote_days",

@@ -165,10 +165,10 @@ export function WriteOffs(props) {
 }
 
 /** @param {ReportProps} props */
-export function Unsold({ days: { location }, option }) {
+export function Unsold({ days: { location }, option, selection }) {
   /** @param {string | null} cursor */
   async function readPage(cursor) {
-    const query = { location, days: Number(option), cursor, limit: PAGE_SIZE };
+    const query = { location, ...selection, days: Number(option), cursor, limit: PAGE_SIZE };
     const { stocks, next, progress } = await call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS });
     return { rows: stocks, next, progress };
   }

@@ -1,0 +1,13 @@
+"""Keep the minimum of 10 that products without their own have had. A new store has none, until its owner sets one."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from store_manager.schema.moves import Migrating
+
+
+def migrate(step: Migrating) -> None:
+    """Record the shop's minimum."""
+    step.record_fact("former_minimum_stock", "10")
