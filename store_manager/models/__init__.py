@@ -13,6 +13,7 @@ from store_manager.models.access_keys import AccessKey
 from store_manager.models.backup_chains import BackupChain
 from store_manager.models.base import StoreModel
 from store_manager.models.batches import BatchLine
+from store_manager.models.bills import Bill
 from store_manager.models.changes import BusyDay, Change, PlannedChange
 from store_manager.models.claims import Claim
 from store_manager.models.consignments import ConsignmentListing, ConsignmentListingDirectory, ConsignmentRow
@@ -50,6 +51,7 @@ from store_manager.models.orders import (
     UserOrderListingDirectory,
 )
 from store_manager.models.photos import ProductPhoto
+from store_manager.models.plain_deliveries import DeliveryCorrection, PlainDelivery
 from store_manager.models.products import (
     FacetListing,
     FacetListingDirectory,
@@ -121,9 +123,12 @@ MODELS: tuple[type[StoreModel], ...] = (
     UserListing,
     UserListingDirectory,
     GroupMember,
+    Bill,  # before the suppliers and the deliveries, so that a backup has those that it names
     Supplier,
     SupplierListing,
     SupplierMatch,
+    PlainDelivery,
+    DeliveryCorrection,
     ConsignmentRow,
     ConsignmentListing,
     ConsignmentListingDirectory,
@@ -172,6 +177,7 @@ __all__ = [
     "Approval",
     "BackupChain",
     "BatchLine",
+    "Bill",
     "BusyDay",
     "CardOperation",
     "Change",
@@ -183,6 +189,7 @@ __all__ = [
     "ConsignmentListingDirectory",
     "ConsignmentRow",
     "CustomerAccount",
+    "DeliveryCorrection",
     "ExpiryListing",
     "FacetListing",
     "FacetListingDirectory",
@@ -217,6 +224,7 @@ __all__ = [
     "OrdersByStatus",
     "OrdersByStatusDirectory",
     "PaymentReference",
+    "PlainDelivery",
     "PlannedChange",
     "PointsBalance",
     "Posting",

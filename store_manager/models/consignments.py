@@ -1,5 +1,7 @@
 """Consignments: goods that come to a location from another one (a transfer) or from a supplier (a purchase order).
 
+A return to a supplier without a purchase order is one, too. Its `destination` is the location that the goods leave.
+
 A consignment is a list of steps, and a step is a row of its own followed by a row for each item. Step 0 is the draft,
 whose items are the *lines*. Later steps are only added, and all sums follow from them.
 
@@ -29,7 +31,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
-TRANSFER, PURCHASE_ORDER = "TRANSFER", "PURCHASE_ORDER"
+TRANSFER, PURCHASE_ORDER, SUPPLIER_RETURN = "TRANSFER", "PURCHASE_ORDER", "SUPPLIER_RETURN"
 
 
 class ConsignmentStatus(TextEnum):
@@ -48,7 +50,7 @@ class StepAction(TextEnum):
     DISPATCH = "DISPATCH"
     ARRIVAL = "ARRIVAL"
     RECALL = "RECALL"
-    """An arrival at the source."""
+    """An arrival at the source, or of the goods of a return without a purchase order."""
     RETURN = "RETURN"
     """Goods go back to the supplier."""
     CLOSING = "CLOSING"
@@ -126,6 +128,10 @@ class ConsignmentRow(VersionedModel):
     step_key = hidden(columns.Text())
     expects_more = hidden(columns.Boolean())
     """Whether the supplier replaces the goods of a return."""
+    expects_credit = hidden(columns.Boolean())
+    """Whether the credit for a return is tracked. It is not for those from before version 2.0."""
+    allow_short = hidden(columns.Boolean())
+    """Whether units may leave that orders have reserved."""
     ended_at = hidden(columns.DateTime())
     """When the order had closed, if this step opens it again."""
 
@@ -310,6 +316,11 @@ class Consignment:
         return any(step.row.action == StepAction.DISPATCH for step in self.steps)
 
     @property
+    def was_recalled(self) -> bool:
+        """Whether goods were called back."""
+        return any(step.row.action == StepAction.RECALL for step in self.steps)
+
+    @property
     def was_closed_by_hand(self) -> bool:
         """Whether somebody has closed it. The arrival of its last unit closes it, too, but without such a step."""
         return any(step.row.action == StepAction.CLOSING for step in self.steps)
@@ -317,15 +328,16 @@ class Consignment:
     @cached_property
     def lines(self) -> dict[UUID, Line]:
         """The lines by product, in their order."""
-        return {product_id: self._sum_line(row) for product_id, row in self._line_rows.items()}
+        return {product_id: self._sum_line(row) for product_id, row in self.line_rows.items()}
 
     def find_line(self, product_id: UUID) -> Line | None:
         """Return the line of a product, or None. It sums no other line."""
-        row = self._line_rows.get(product_id)
+        row = self.line_rows.get(product_id)
         return None if row is None else self._sum_line(row)
 
     @cached_property
-    def _line_rows(self) -> dict[UUID, ConsignmentRow]:
+    def line_rows(self) -> dict[UUID, ConsignmentRow]:
+        """The rows of the lines by product, without their sums."""
         rows = (row.replace(quantity=0, value=ZERO) if row.step else row for row in self.rows if row.sku)
         return {row.product_id: row for row in rows}
 

@@ -12,6 +12,8 @@ from store_manager.models.products import UnitCost
 
 _DAYS: dict[str, Any] = {"minimum": 0, "maximum": 365}
 
+USUAL_PAYMENT_DAYS = 30
+
 MAX_CODE, MAX_CASE_SIZE = 200, 1_000_000
 _WORDS: dict[str, Any] = {"minLength": 1, "maxLength": MAX_CODE, "format": "code"}
 
@@ -51,6 +53,9 @@ class Supplier(VersionedModel):
         columns.Integer(default=7), "Days of sales to keep in reserve against delays", example=7, **_DAYS
     )
     cover_days = writable(columns.Integer(default=30), "Days of sales that one order covers", example=30, **_DAYS)
+    payment_days = writable(
+        columns.Integer(), f"Days from a bill's date to its due day; null for {USUAL_PAYMENT_DAYS}", example=30, **_DAYS
+    )
     created_at = shown(columns.DateTime(), "When it was created, UTC", nullable=False)
     updated_at = shown(columns.DateTime(), "When it was last changed, UTC", nullable=False)
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")

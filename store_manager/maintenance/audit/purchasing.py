@@ -16,6 +16,7 @@ from store_manager.maintenance.audit.checksums import Checksums
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.models.consignments import (
     PURCHASE_ORDER,
+    SUPPLIER_RETURN,
     ConsignmentRow,
     ConsignmentStatus,
     StepAction,
@@ -129,6 +130,10 @@ def _finish(consignment_id: UUID) -> bool:
 
 
 def _find_fault(consignment: Consignment, line: Line) -> str | None:
+    if consignment.head.kind == SUPPLIER_RETURN:
+        returned, recalled = line.returned.units, line.recalled.units
+        is_right = recalled <= returned <= line.row.quantity
+        return None if is_right else f"{returned} units went back of {line.row.quantity}, and {recalled} were recalled"
     if consignment.head.kind == PURCHASE_ORDER:
         arrived, returned = line.arrived.units, line.returned.units
         return f"{returned} units went back, but {arrived} have arrived" if returned > arrived else None

@@ -33,6 +33,7 @@ from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.requests.paging import MAX_PORTION, Page, decode_cursor, encode_cursor
 from store_manager.services.shop import facets
+from store_manager.services.system import upgrades
 from store_manager.services.text import words
 
 if TYPE_CHECKING:
@@ -91,6 +92,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
 
     Raises `SupplierExists`; with an idempotency key also `KeyReused`.
     """
+    _require_storable(values)
     now, request = clocks.now(), {"request_id": key and key.resource_id, "request_digest": key and key.digest}
     new = Supplier(supplier_id=id_of(values["name"]), created_at=now, updated_at=now, **request, **values)
     new = new.replace(updated_by=callers.caller_name(), version=1, change_id=uuid4())
@@ -117,6 +119,11 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
     raise _contended_error()
 
 
+def _require_storable(values: dict[str, Any]) -> None:
+    if values.get("payment_days") is not None:
+        upgrades.require_finished("A supplier's days to pay")
+
+
 def get(supplier_id: UUID) -> Supplier:
     """Return a supplier, also a retired one. Raises `SupplierNotFound`."""
     return _require(supplier_rows.find(supplier_id), supplier_id)
@@ -128,6 +135,14 @@ def require_active(supplier_id: UUID, param: str = "supplier_id") -> Supplier:
     if supplier is None or supplier.retired_at is not None:
         message = "names no supplier" if supplier is None else "names a retired supplier"
         raise ReferenceInvalid(f"`{param}` {message}.", [FieldError(param, message)])
+    return supplier
+
+
+def require_known(supplier_id: UUID, param: str = "supplier_id") -> Supplier:
+    """Return the supplier that a field of a request names, also a retired one. Raises `ReferenceInvalid`."""
+    supplier = supplier_rows.find(supplier_id)
+    if supplier is None or supplier.alias_of:
+        raise ReferenceInvalid(f"`{param}` names no supplier.", [FieldError(param, "names no supplier")])
     return supplier
 
 
@@ -156,6 +171,7 @@ def change(supplier_id: UUID, changes: dict[str, Any], version: int | None) -> S
 
     Raises `SupplierNotFound`, `VersionStale`, and for another name `SupplierExists`.
     """
+    _require_storable(changes)
     for _ in conditional.attempts():
         supplier = _require(supplier_rows.find(supplier_id, serial=True), supplier_id)
         if supplier.retired_at is not None:

@@ -21,6 +21,7 @@ from store_manager.services.indexes.indexed_resources import IndexedResource
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import datetime
+    from uuid import UUID
 
     from store_manager.dao.indexes import IndexRow
 
@@ -31,8 +32,11 @@ OPEN = "OPEN"
 def _rows_of(consignment: Consignment) -> Iterator[IndexRow]:
     head = consignment.head
     scopes = [head.kind, f"number {consignment.number}", *(f"{head.kind} at {one}" for one in consignment.locations)]
-    scopes += [f"supplier {head.supplier_id}"] if head.supplier_id else []
+    scopes += [scope_of_supplier(head.supplier_id)] if head.supplier_id else []
     yield from (LISTING.row(scope, head.consignment_id, head.created_at) for scope in scopes)
+    for step in consignment.steps:
+        if step.row.expects_credit:
+            yield LISTING.row(scope_of_returns(head.supplier_id), head.consignment_id, step.row.made_at)
     for ended_at in _list_earlier_ends(consignment):
         yield from _rows_in(ConsignmentStatus.CLOSED, consignment, ended_at)
     if head.status == ConsignmentStatus.CLOSED:
@@ -52,6 +56,16 @@ def _rows_in(state: str, consignment: Consignment, at: datetime) -> list[IndexRo
 def scope_of(kind: str, state: str, location: str) -> str:
     """Return the scope of the open or the closed consignments of a kind at a location."""
     return f"{kind} {state}" if location == ALL else f"{kind} {state} at {location}"
+
+
+def scope_of_supplier(supplier_id: UUID) -> str:
+    """Return the scope of a supplier's purchase orders and returns."""
+    return f"supplier {supplier_id}"
+
+
+def scope_of_returns(supplier_id: UUID) -> str:
+    """Return the scope that lists a supplier's consignments once for each return whose credit is tracked."""
+    return f"returns {supplier_id}"
 
 
 def _ended_at(consignment: Consignment) -> datetime:

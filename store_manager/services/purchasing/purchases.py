@@ -60,7 +60,7 @@ def create(
         head = ConsignmentRow(destination=locations.resolve_allowed(location), note=note, expected_on=expected_on)
         supplier = suppliers.require_active(supplier_id)
         head = head.replace(supplier_id=supplier_id, supplier_name=supplier.name, currency=currency)
-        return [head, *_plan_lines(head, items, {}, usual_costs or UsualCosts(supplier))]
+        return [head, *plan_lines(head, items, {}, usual_costs or UsualCosts(supplier))]
 
     return PURCHASE_ORDERS.create(key, plan)
 
@@ -68,17 +68,18 @@ def create(
 def change(order_id: UUID, version: int | None, items: Sequence[Item], details: DraftDetails) -> Consignment:
     """Replace the items of a draft, its `note` or its `expected_on`. An item keeps its line's cost and pack size."""
 
-    def plan_lines(draft: Consignment) -> list[ConsignmentRow]:
+    def plan_new_lines(draft: Consignment) -> list[ConsignmentRow]:
         usual_costs = UsualCosts(suppliers.get(draft.head.supplier_id))
-        return _plan_lines(draft.head, items, {key: line.row for key, line in draft.lines.items()}, usual_costs)
+        return plan_lines(draft.head, items, {key: line.row for key, line in draft.lines.items()}, usual_costs)
 
-    return PURCHASE_ORDERS.change(order_id, version, details, plan_lines if items else None)
+    return PURCHASE_ORDERS.change(order_id, version, details, plan_new_lines if items else None)
 
 
-def _plan_lines(
-    head: ConsignmentRow, items: Sequence[Item], old: Lines, usual_costs: UsualCosts
+def plan_lines(
+    head: ConsignmentRow, items: Sequence[Item], old: Lines, usual_costs: UsualCosts, *, takes_retired: bool = False
 ) -> list[ConsignmentRow]:
-    usual = _find_lines(items, old, steps.find_products(items), usual_costs)
+    """Return the lines of these items with their values. An item without terms keeps those of its `old` line."""
+    usual = _find_lines(items, old, steps.find_products(items, takes_retired=takes_retired), usual_costs)
     sizes, costs = _choose(items, usual, "pack_size", lambda one: one.pack_size), _choose_costs(items, usual)
     lines = [
         usual[key].replace(quantity=units, pack_size=sizes[key], unit_cost=costs[key])
@@ -226,18 +227,19 @@ def return_items(
     *,
     note: str | None = None,
     replace: bool = False,
+    allow_short: bool = False,
     values: Mapping[UUID, Decimal | None] | None = None,
 ) -> Consignment:
     """Send goods that have arrived back to the supplier. They leave at what they cost, unless an undo gives `values`.
 
-    With `replace`, as many units are expected again.
+    With `replace`, as many units are expected again. With `allow_short`, reserved units may leave, too.
     Raises `TooManyUnits`, `StockShort`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan:
         PURCHASE_ORDERS.require_status(order, "returned", ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
         location, leaving = _plan_leaving(
-            order, items, "More units would go back than have arrived.", {} if values else None
+            order, items, "More units would go back than have arrived.", {} if values else None, allow_short=allow_short
         )
         if replace and order.was_closed_by_hand:
             PURCHASE_ORDERS.require_status(order, "replaced", ConsignmentStatus.SENT)
@@ -245,20 +247,33 @@ def return_items(
         leaving = [_within_kept(order, one, worth[one.product_id]) for one in leaving]
         if values:
             upgrades.require_finished("Undoing a delivery")
-        planned = Plan(StepAction.RETURN, order.head.status, location, leaving, note, expects_more=replace)
+        planned = Plan(
+            StepAction.RETURN,
+            order.head.status,
+            location,
+            leaving,
+            note,
+            expects_more=replace,
+            expects_credit=not values and upgrades.is_finished(),
+            allow_short=allow_short,
+        )
         return _reopening(order, planned) if replace else planned
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
 
 def _plan_leaving(
-    order: Consignment, items: Sequence[Item], message: str, came_at: Mapping[UUID, int] | None = None
+    order: Consignment, items: Sequence[Item], message: str, came_at: Mapping[UUID, int] | None, *, allow_short: bool
 ) -> tuple[str, list[ConsignmentRow]]:
+    if allow_short:
+        upgrades.require_finished("Taking reserved goods off a purchase order")
     location, units = locations.resolve(order.head.destination), steps.count_line_units(order, items)
     named = [item.product_id for item in items]
     kept = {one: line.arrived.units - line.returned.units for one, line in order.lines.items()}
     steps.require_at_most(named, units, kept, TooManyUnits, message)
-    return location, steps.plan_outflow(location, units, named, came_at, order.head.consignment_id)
+    return location, steps.plan_outflow(
+        location, units, named, came_at, order.head.consignment_id, allow_short=allow_short
+    )
 
 
 def _cost_of(line: Line, units: int) -> Decimal | None:
@@ -283,6 +298,7 @@ def correct(
     key: IdempotencyKey | None = None,
     *,
     note: str | None = None,
+    allow_short: bool = False,
 ) -> Consignment:
     """Reverse the arrival of units that were booked but never came, the latest first. They are expected again.
 
@@ -292,10 +308,11 @@ def correct(
     def plan(order: Consignment) -> Plan:
         PURCHASE_ORDERS.require_status(order, "corrected", ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
         message = "More units would be taken back than have arrived."
-        location, leaving = _plan_leaving(order, items, message, order.arrival_versions)
+        location, leaving = _plan_leaving(order, items, message, order.arrival_versions, allow_short=allow_short)
         upgrades.require_finished("Undoing a delivery")
         leaving = [_value_latest(order, one) for one in leaving]
-        return _reopening(order, Plan(StepAction.CORRECTION, order.head.status, location, leaving, note))
+        planned = Plan(StepAction.CORRECTION, order.head.status, location, leaving, note, allow_short=allow_short)
+        return _reopening(order, planned)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
@@ -318,7 +335,7 @@ def _value_latest(order: Consignment, item: ConsignmentRow) -> ConsignmentRow:
 
 def paid_for(order: Consignment, arrival: ConsignmentRow, units: int) -> Decimal:
     """Return what this many units of an arrival cost without freight, if its free units are among them."""
-    free, price_per = arrival.free or 0, order.lines[arrival.product_id].row.price_per
+    free, price_per = arrival.free or 0, order.line_rows[arrival.product_id].price_per
     paid = Lot(arrival.quantity - free, _value_of(arrival.replace(price_per=price_per), order.head.currency))
     return paid.part(max(units - free, 0)).value or money.ZERO
 

@@ -10,9 +10,9 @@ from store_manager import clocks
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao.consignments import LISTING
-from store_manager.models.consignments import Consignment, ConsignmentStatus
+from store_manager.models.consignments import PURCHASE_ORDER, Consignment, ConsignmentStatus
 from store_manager.models.locations import ALL
-from store_manager.services.indexes.consignment_listings import OPEN, scope_of
+from store_manager.services.indexes.consignment_listings import OPEN, scope_of, scope_of_supplier
 from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.requests import paging
 from store_manager.services.shop import locations
@@ -51,7 +51,7 @@ def find_page(
     elif status in (ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, OPEN):
         scope = scope_of(kind, OPEN, location or ALL)
     elif supplier_id:
-        scope = f"supplier {supplier_id}"
+        scope = scope_of_supplier(supplier_id)
     else:
         scope = f"{kind} at {location}" if location else kind
     walk = partial(listing_rows.walk, LISTING, scope)
@@ -60,7 +60,16 @@ def find_page(
 
 def list_latest_orders(supplier_id: UUID, limit: int) -> list[Consignment]:
     """Return the newest purchase orders from a supplier, of all locations."""
-    return list(islice(_walk(f"supplier {supplier_id}", listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL), limit))
+    found = _walk(scope_of_supplier(supplier_id), listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL)
+    return list(islice((one for one in found if one.head.kind == PURCHASE_ORDER), limit))
+
+
+def list_keys(scope: str) -> Iterator[UUID]:
+    """Yield the key of each entry in a scope, newest first."""
+    before: str | None = listing_rows.AFTER_ALL
+    while before is not None:
+        entries, before = listing_rows.walk(LISTING, scope, before=before, limit=paging.MAX_PORTION)
+        yield from (entry.key for entry in entries)
 
 
 def list_open(kind: str, location: str = ALL) -> Iterator[Consignment]:

@@ -74,7 +74,14 @@ def _take_out(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
     came_at = consignment.arrival_versions if row.action == StepAction.CORRECTION else {}
     move = partial(consignment_moves.reverse, came_at=came_at) if step.is_reversal else consignment_moves.send
     return move(
-        row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
+        row.consignment_id,
+        row.step,
+        wanted,
+        row.location,
+        values=values,
+        takes_reserved=bool(row.allow_short),
+        made_by=row.made_by,
+        since=row.made_at,
     )
 
 

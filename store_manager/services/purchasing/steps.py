@@ -103,6 +103,8 @@ class Plan:
     note: str | None = None
     freight: Decimal | None = None
     expects_more: bool = False  # the supplier replaces the goods of this return
+    expects_credit: bool = False  # the supplier's balance tracks this return
+    allow_short: bool = False  # units may leave that orders have reserved
 
 
 @dataclass(frozen=True)
@@ -135,9 +137,15 @@ class ConsignmentKind:
         locations.require_allowed(*found.locations)
         return found
 
-    def create(self, key: IdempotencyKey | None, plan: Callable[[], Sequence[ConsignmentRow]]) -> Consignment:
+    def create(
+        self,
+        key: IdempotencyKey | None,
+        plan: Callable[[], Sequence[ConsignmentRow]],
+        plan_step: Callable[[Consignment], Plan] | None = None,
+    ) -> Consignment:
         """Write a draft, once for each key. `plan` returns its head, then its lines.
 
+        With `plan_step`, the same write makes the first step, so that no crash leaves a draft.
         Raises `KeyReused`, `KeySpent`, and as `plan`.
         """
         earlier = self._find_created_by(key)
@@ -159,6 +167,8 @@ class ConsignmentKind:
         )
         consignment_id = key.resource_id if key else uuid4()
         draft = Consignment(_number_rows(consignment_id, _DRAFT_STEP, [head, *lines]))
+        if plan_step:
+            draft = _with_first_step(draft, plan_step(draft), key)
         with self._with_intent(draft):
             if consignment_rows.insert(draft):
                 return settling.settle(draft)
@@ -257,6 +267,13 @@ class ConsignmentKind:
             )
 
 
+def _with_first_step(draft: Consignment, plan: Plan, key: IdempotencyKey | None) -> Consignment:
+    now = draft.head.created_at
+    step = _build_step(draft, plan, key, now)
+    head = draft.head.replace(status=plan.status, closed_at=now if plan.status == ConsignmentStatus.CLOSED else None)
+    return Consignment((head, *draft.rows[1:], step.row, *step.items))
+
+
 def _has_room_for(consignment: Consignment, plan: Plan) -> bool:
     """Tell whether a step keeps a consignment below its limits. The last of `MAX_STEPS` is kept for the closing."""
     step_number = len(consignment.steps) + 1
@@ -280,6 +297,8 @@ def _build_step(consignment: Consignment, plan: Plan, key: IdempotencyKey | None
         note=plan.note,
         freight=plan.freight,
         expects_more=plan.expects_more or None,
+        expects_credit=plan.expects_credit or None,
+        allow_short=plan.allow_short or None,
         ended_at=None if plan.status == ConsignmentStatus.CLOSED else head.closed_at,
         made_at=now,
         **_signature(key),
@@ -385,7 +404,12 @@ def count_line_units(consignment: Consignment, items: Sequence[Item]) -> Counter
 
 
 def require_at_most(
-    named: Iterable[UUID], units: Mapping[UUID, int], limits: Mapping[UUID, int], error: type[Conflict], message: str
+    named: Iterable[UUID],
+    units: Mapping[UUID, int],
+    limits: Mapping[UUID, int],
+    error: type[Conflict],
+    message: str,
+    **details: object,
 ) -> None:
     """Raise an error whose `lines` are those of the `named` products that have more units than their limit."""
     lines_over_limit = [
@@ -394,7 +418,7 @@ def require_at_most(
         if units[product_id] > limits[product_id]
     ]
     if lines_over_limit:
-        raise error(message, lines=lines_over_limit)
+        raise error(message, lines=lines_over_limit, **details)
 
 
 def completes(consignment: Consignment, units: Mapping[UUID, int]) -> bool:
@@ -408,6 +432,8 @@ def plan_outflow(
     named: Iterable[UUID],
     came_at: Mapping[UUID, int] | None = None,
     consignment_id: UUID | None = None,
+    *,
+    allow_short: bool = False,
 ) -> list[ConsignmentRow]:
     """Return the items that take these units from a location. Raises `StockShort` if a read shows too few.
 
@@ -415,7 +441,7 @@ def plan_outflow(
     its `quantity`. `named` has the products in the order of the request's items, for the error.
 
     With `came_at`, the step reverses arrivals of this consignment. It has the stock's version after each product's
-    latest arrival.
+    latest arrival. With `allow_short`, all units on hand may leave, also those that orders have reserved.
     """
     stocks = stock_rows.find_many(stock_id_of(product_id, location) for product_id in units)
     available = Counter[UUID]()
@@ -425,9 +451,14 @@ def plan_outflow(
         if came_at is not None and consignment_id:
             arrival_version = came_at.get(product_id)
             available[product_id] += _count_already_gone(stock, consignment_id, arrival_version, units[product_id])
+        if allow_short:
+            available[product_id] = max(available[product_id], stock.on_hand)
     result = "sent" if came_at is None else "taken back. If only a cost was wrong, correct the order's costs"
     message = f"There is not enough stock at {location}; nothing was {result}."
-    require_at_most(named, units, available, StockShort, message)
+    on_hand = {stock.place.product_id: stock.on_hand for stock in stocks.values()}
+    lacking = [product_id for product_id, wanted in units.items() if wanted > available[product_id]]
+    are_reserved = all(units[product_id] <= on_hand.get(product_id, 0) for product_id in lacking)
+    require_at_most(named, units, available, StockShort, message, **({"are_reserved": True} if are_reserved else {}))
     return [ConsignmentRow(product_id=product_id, quantity=0, requested=wanted) for product_id, wanted in units.items()]
 
 

@@ -53,16 +53,18 @@ def send(
     location: str,
     *,
     values: Mapping[UUID, Decimal | None] | None = None,
+    takes_reserved: bool = False,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
     """Take the available units of each product, at most those asked for, perhaps none. Never refused.
 
-    `values` are what the step says that they are worth.
+    `values` are what the step says that they are worth. With `takes_reserved`, all units on hand may leave.
     `since`, here and below, is when the step was decided (naive UTC). A stock forgets an operation after 60 days, so
     an old step is first looked for in the movements.
     """
-    return _run_once(_build_sendings(consignment_id, number, units, values or {}, made_by), location, since)
+    operations = _build_sendings(consignment_id, number, units, values or {}, made_by, takes_reserved=takes_reserved)
+    return _run_once(operations, location, since)
 
 
 def _build_sendings(
@@ -71,6 +73,8 @@ def _build_sendings(
     units: Mapping[UUID, int],
     values: Mapping[UUID, Decimal | None],
     made_by: str | None,
+    *,
+    takes_reserved: bool,
 ) -> dict[UUID, Operation]:
     return {
         product_id: Operation(
@@ -80,6 +84,7 @@ def _build_sendings(
             made_by=made_by,
             consignment_id=consignment_id,
             value=values.get(product_id),
+            takes_reserved=takes_reserved,
         )
         for product_id, quantity in units.items()
     }
@@ -144,6 +149,7 @@ def reverse(
     *,
     values: Mapping[UUID, Decimal | None],
     came_at: Mapping[UUID, int],
+    takes_reserved: bool = False,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
@@ -151,9 +157,10 @@ def reverse(
 
     Raises `OutcomeUnknown`.
     """
+    sendings = _build_sendings(consignment_id, number, units, values, made_by, takes_reserved=takes_reserved)
     operations = {
         product_id: replace(operation, is_undo=True, flow=Flow.PURCHASES, came_at=came_at.get(product_id))
-        for product_id, operation in _build_sendings(consignment_id, number, units, values, made_by).items()
+        for product_id, operation in sendings.items()
     }
     for key, stock in balances.find_many(units, location).items():
         operations[key] = replace(operations[key], max_short=count_settled(stock, consignment_id, units[key]))

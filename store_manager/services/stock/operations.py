@@ -46,6 +46,7 @@ class Operation:
     quantity: int = 0
     place: StockPlace | None = None  # may be left out at the main location
     max_short: int = 0  # how many units it may take or reserve beyond those available
+    takes_reserved: bool = False  # a sending may take any unit on hand, and orders then wait again
     finds: Finds | None = None  # of a reservation whose units leave at once, or of an adjustment `for_sale`
     in_one_piece: bool = False  # exactly `quantity` units are reserved and then fulfilled, which saves reads
 

@@ -171,7 +171,10 @@ def _receive(balance: Balance, operation: Operation) -> Decision:
 
 def _send(balance: Balance, operation: Operation) -> Decision:
     """Take as many of the requested units as may leave, perhaps none. It is never refused."""
-    units = min(operation.quantity, balance.available + operation.max_short)
+    may_leave = balance.available + operation.max_short
+    if operation.takes_reserved:
+        may_leave = max(may_leave, balance.on_hand)
+    units = min(operation.quantity, may_leave)
     if units < operation.quantity:
         operation = replace(operation, value=None)  # the given value was that of all requested units
     return accept(balance, operation, delta=-units, state=OperationState.DONE, held=units)
