@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from flask import Flask
 
 from store_manager.controllers.access import devices, first_page, keys, pin_sessions, sign_in, staff
-from store_manager.controllers.batches import batches, renamings
+from store_manager.controllers.batches import actions, batches, renamings
 from store_manager.controllers.catalogue import copies, products, supplier_matches, suppliers
 from store_manager.controllers.customers import figures, personal_data
 from store_manager.controllers.events import events, webhooks
@@ -67,6 +67,7 @@ NAMESPACES = (
     *renamings.NAMESPACES.values(),
     copies.ns,
     batches.ns,
+    actions.ns,
     spreadsheets.ns,
     receipts.ns,
     collective_invoices.ns,

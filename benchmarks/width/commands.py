@@ -33,7 +33,7 @@ class Case(NamedTuple):
 
 CASES = (
     *map(Case, ("--help", "settings", "schema plan", "schema check", "schema sync", "schema history", "schema cql")),
-    *map(Case, ("keys list", "keys generate", "cluster status", "recover", "shell")),
+    *map(Case, ("keys list", "keys generate", "cluster status", "recover", "shell", "undo")),
     Case("export products {}/products.csv", CATALOGUE_S),
     Case("export products {}/products.xlsx", CATALOGUE_S),
     *(Case(f"export {what} {{}}/{what}.csv") for what in own_exports.COLUMNS if what != "products"),

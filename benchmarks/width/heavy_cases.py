@@ -108,7 +108,9 @@ class Writes:
                 continue
             for name in (kind, "purchases") if kind == "arrivals" else (kind,):
                 if batch := sent[name]:
-                    yield from self._send(f"batch of {name}: undo", "DELETE", f"/batches/{batch['batch_id']}")
+                    path = f"/actions/{batch['batch_id']}"
+                    yield from self._send(f"batch of {name}: preview of the undo", "GET", f"{path}/undo")
+                    yield from self._send(f"batch of {name}: undo", "DELETE", path)
 
     def closing(self) -> Steps:
         """Reopen the newest closed month, and close it again."""

@@ -40,6 +40,7 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "keys": ("keys", "Create, list and revoke access keys."),
     "sample": ("sample", "Load sample data: five products, or a whole shop."),
     "import": ("spreadsheets.import_command", "Import products, stock, prices or customers from a spreadsheet."),
+    "undo": ("spreadsheets.undo_command", "Undo one import, delivery, count or edit."),
     "export": ("spreadsheets.export_command", "Export products, stock, prices, customers or sales."),
     "recover": ("recover", "Finish orders that a crash interrupted."),
     "audit": ("audit", "Check every invariant of a running store."),

@@ -9,7 +9,7 @@ from cassandra.query import UNSET_VALUE
 
 from store_manager.dao import chunks, conditional
 from store_manager.database.queries import param, params, prepare, run_batch
-from store_manager.models.batches import BatchLine
+from store_manager.models.batches import MAX_LINES, BatchLine
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable
@@ -25,6 +25,7 @@ _BATCH = BatchLine.objects.filter(batch_id=param())
 
 _FIND = prepare(_BATCH)
 _FIND_HEADS = prepare(BatchLine.objects.filter(batch_id__in=param("ids")).per_partition_limit(1))
+_FIND_LAST_LINES = prepare(BatchLine.objects.filter(batch_id__in=param("ids"), line=param()).only(["batch_id"]))
 _INSERT = prepare(BatchLine.objects.if_not_exists().insert())
 _INSERT_LINE = prepare(BatchLine.objects.insert("batch_id", "line", *LINE_COLUMNS))
 _CHANGE = prepare(
@@ -59,6 +60,15 @@ def find_heads(batch_ids: Iterable[UUID]) -> dict[UUID, BatchLine]:
     Consistency: the read level. Idempotent. Partitions: each (batch_id), `MAX_KEYS` a statement.
     """
     return {row.batch_id: row for ids in chunks.split(batch_ids, MAX_KEYS) for row in _FIND_HEADS.all(ids=ids)}
+
+
+def find_full(batch_ids: Iterable[UUID]) -> set[UUID]:
+    """Return those of these batches that have `MAX_LINES` lines.
+
+    Consistency: the read level. Idempotent. Partitions: each (batch_id), `MAX_KEYS` a statement.
+    """
+    parts = chunks.split(batch_ids, MAX_KEYS)
+    return {row["batch_id"] for ids in parts for row in _FIND_LAST_LINES.rows(ids=ids, line=MAX_LINES - 1)}
 
 
 def list_filled(lines: Iterable[BatchLine]) -> set[tuple[int, str]]:

@@ -83,6 +83,16 @@ BATCHES = (
     _batch("batch_prices", {"sku": TEA_SKU, "price": "9.00"}, "changed", saves="batch_id"),
     Example("get_batch"),
     Example("take_back_batch", checks=("answer.lines[0].taken_back === 'changed'",)),
+    Example(
+        "batch_prices",
+        name="Set a wrong price",
+        body={"lines": [{"sku": TEA_SKU, "price": "9.50"}]},
+        status=207,
+        saves="action_id",
+    ),
+    Example("list_actions", query={"limit": "2"}),
+    Example("preview_undo", checks=("answer.lines[0].from.price === '9.50'",)),
+    Example("undo_action", checks=("answer.lines[0].outcome === 'changed'", "answer.next === null")),
     _batch("batch_customers", {"name": "Omar Haddad", "email": "omar@example.com", "points": 120}, "created"),
     _batch("batch_balances", {"code": "7783 3200 4711 0815", "balance": "20.00"}, "created"),
     _batch(

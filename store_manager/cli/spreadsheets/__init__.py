@@ -1,1 +1,1 @@
-"""`store-manager import` and `export`: options, questions and output. `services.spreadsheets` does the work."""
+"""`store-manager import`, `undo` and `export`: options, questions and output. The services do the work."""

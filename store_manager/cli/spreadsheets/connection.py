@@ -1,4 +1,4 @@
-"""The connection to the store that `import` and `export` share."""
+"""The connection to the store that `import`, `undo` and `export` share."""
 
 from __future__ import annotations
 
@@ -6,12 +6,15 @@ from contextlib import ExitStack, closing, contextmanager
 from typing import TYPE_CHECKING
 
 from store_manager import logs
+from store_manager.cli.spreadsheets.import_reports import out
 from store_manager.database import connections
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.money import decimal_places
 from store_manager.services.shop import regions
 from store_manager.services.system import sites, upgrades
 from store_manager.services.upkeep import currency_changes
+from store_manager.services.upkeep.sales_summing import SalesSums
 from store_manager.utils.progress import showing_task
 
 if TYPE_CHECKING:
@@ -39,3 +42,16 @@ def connected(settings: Settings, *, will_write: bool = False) -> Iterator[None]
             currency_changes.prepare(settings)
         DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
         yield
+
+
+@contextmanager
+def renewing_sums(settings: Settings) -> Iterator[None]:
+    """End by making the sums that imported or removed sales have outdated, so that the first report need not."""
+    sums = SalesSums(settings)
+    yield
+    if sums.lacks_import:
+        try:
+            with showing_task("Summing the sales for the reports"):
+                sums.wait_and_catch_up()
+        except KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown:
+            out.print("The sales are not all summed yet. The store does that within a quarter of an hour.")

@@ -5,8 +5,7 @@ from __future__ import annotations
 import codecs
 import re
 import sys
-from collections import Counter
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from dataclasses import replace
 from datetime import UTC
 from functools import partial
@@ -18,8 +17,8 @@ import click
 
 from store_manager import clocks
 from store_manager.cli.spreadsheets import import_matches, import_questions
-from store_manager.cli.spreadsheets.connection import connected
-from store_manager.cli.spreadsheets.import_reports import count_rows, describe_file, describe_outcome, out
+from store_manager.cli.spreadsheets.connection import connected, renewing_sums
+from store_manager.cli.spreadsheets.import_reports import SHOWN, count_rows, describe_file, describe_outcome, out
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.errors import DatabaseUnavailable, KeyReused, OutcomeUnknown, SpreadsheetUnreadable
 from store_manager.models.batches import LineOutcome
@@ -31,21 +30,15 @@ from store_manager.services.spreadsheets.layout.fields import FIELDS, SKU_AND_NA
 from store_manager.services.spreadsheets.layout.kinds import COSTS, KINDS, PRODUCTS
 from store_manager.services.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.services.spreadsheets.options import COMMAND_LIMITS, DATE_ORDERS, GOODS, Hints
-from store_manager.services.upkeep.sales_summing import SalesSums
 from store_manager.settings import load
 from store_manager.utils.progress import showing_task
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from store_manager.services.batches import runs
     from store_manager.services.spreadsheets.imports import Plan
     from store_manager.services.spreadsheets.options import Target
     from store_manager.services.spreadsheets.sheets import Line, Sheet
     from store_manager.settings import Settings
-
-SHOWN = 20
-"""How many rows of each kind are shown without `--all`."""
 
 LIMITS = replace(COMMAND_LIMITS, guards_invoices=sys.platform != "win32")
 """Windows can't limit the memory of a child process."""
@@ -83,10 +76,9 @@ def _read_by_row(_context: click.Context, option: click.Parameter, given: tuple[
 
 
 @click.command("import")
-@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path), required=False)
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.option("--as", "kind", type=click.Choice(list(KINDS)), help="The kind of file, if its columns do not show it.")
 @click.option("--preview", is_flag=True, help="Change nothing, and show what would change.")
-@click.option("--undo", is_flag=True, help="Undo the import from FILE, or under --reference.")
 @click.option("--yes", is_flag=True, help="Do not ask. A file whose meaning is in doubt is then not imported.")
 @click.option("--all", "show_all", is_flag=True, help=f"Show every row, not only the first {SHOWN} of each kind.")
 @click.option(
@@ -158,36 +150,24 @@ def _read_by_row(_context: click.Context, option: click.Parameter, given: tuple[
 @click.option(
     "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
 )
-def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
+def import_(file: Path, *, preview: bool, yes: bool, show_all: bool, **options: Any) -> None:
     """Import FILE (CSV, .xlsx, .xls, .ods, or an electronic invoice): products, stock, deliveries, customers and more.
 
     On a terminal, you confirm how a file with new headers is read. Then it shows what will change. The same file can be
     imported again after an interruption: nothing is done twice. It exits with 1 if a row is wrong or refused.
     """
-    settings, reference = load(), options["reference"]
+    settings = load()
     shown = sys.maxsize if show_all else SHOWN
-    if undo and (preview or options["refused"]):
-        raise click.UsageError("--undo changes the store at once: it takes neither --preview nor --refused")
-    if file is None or (undo and reference):
-        if not (undo and reference):
-            raise click.UsageError("Name a file; `--undo` takes a --reference instead")
-        with connected(settings, will_write=True):
-            _undo(settings, reference, shown)
-        return
     _check_refused(options["refused"], file)
-    options["create_locations"] &= not undo
     options["matches"] |= dict.fromkeys(options["leave_out"], "")
-    options["can_confirm"] = import_questions.has_terminal() and not (yes or preview or undo)
-    options["is_unattended"], options["is_confirmed"] = yes and not undo, False
+    options["can_confirm"] = import_questions.has_terminal() and not (yes or preview)
+    options["is_unattended"], options["is_confirmed"] = yes, False
     counted_at = None if yes else clocks.now()  # the shop goes on selling while the command waits for answers
     with (
         connected(settings, will_write=not preview),
         _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet,
     ):
         reference = _reference_of(sheet, file)
-        if undo:
-            _undo(settings, reference, shown, file.name)
-            return
         with showing_task("Checking prices and names"):
             unexpected = surprises.find(sheet, _target_of(settings))
         describe_file(sheet, file.name, shown, unexpected)
@@ -199,25 +179,12 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
             out.print(f"Check {count_rows(len({one.row for one in unexpected}))} at the top of this preview.")
         try:
             if not preview:
-                with _renewing_sums(settings):
+                with renewing_sums(settings):
                     _confirm_and_run(sender, options, shown, yes=yes)
         finally:
             _offer_corrections(sender, options["refused"])
         _offer_next_steps(sheet, file, options, shown)
         raise SystemExit(sender.is_incomplete)
-
-
-@contextmanager
-def _renewing_sums(settings: Settings) -> Iterator[None]:
-    """End by making the sums that imported or removed sales have outdated, so that the first report need not."""
-    sums = SalesSums(settings)
-    yield
-    if sums.lacks_import:
-        try:
-            with showing_task("Summing the sales for the reports"):
-                sums.wait_and_catch_up()
-        except KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown:
-            out.print("The sales are not all summed yet. The store does that within a quarter of an hour.")
 
 
 def _offer_next_steps(sheet: Sheet, file: Path, options: dict[str, Any], shown: int) -> None:
@@ -375,15 +342,13 @@ def _run(sender: sending.Sender, shown: int) -> None:
             sender.run(partial(_show_row, sender, {LineOutcome.REFUSED, LineOutcome.UNKNOWN}, shown), advance)
     except (KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown) as error:
         why = "Interrupted." if isinstance(error, KeyboardInterrupt) else error.message
-        done = sender.rows_sent
-        raise click.ClickException(
-            f"{why} {count_rows(done)} done. Run the same command again to continue, or with --undo to undo them."
-        ) from error
+        advice = "Run the same command again to continue. To undo them, find the import with `store-manager undo`."
+        raise click.ClickException(f"{why} {count_rows(sender.rows_sent)} done. {advice}") from error
     except KeyReused as error:
         advice = "Theirs stands. To book this one, undo that first."
         raise click.ClickException(f"Somebody has just booked “{sender.plan.reference}”. {advice}") from error
     _sum_up(sender, "Done, with what was imported before:" if sender.plan.begun else "Done:")
-    out.print(f"To undo it: store-manager import --undo --reference {quote(sender.plan.reference)}")
+    out.print(f"To undo it: store-manager undo {sender.action_id}")
 
 
 def _offer_corrections(sender: sending.Sender, path: Path | None) -> None:
@@ -412,31 +377,3 @@ def _show_row(sender: sending.Sender, outcomes: set[str], shown: int, line: Line
     is_partial = done.problem is not None and done.outcome in (LineOutcome.CREATED, LineOutcome.CHANGED)
     if is_partial or (done.outcome in outcomes and sender.counts[done.outcome] <= shown):
         out.print(f"  {describe_outcome(sender.sheet, line, done)}")
-
-
-def _undo(settings: Settings, reference: str, shown: int, file_name: str = "") -> None:
-    """Undo all batches with a reference, the newest first."""
-    headers = list(imports.find_batches(reference))
-    if not headers:
-        others = imports.find_references(file_name)[:SHOWN] if file_name else []  # the file or its reading has changed
-        advice = "".join(f"\nTo undo an import of a file with this name: --reference {quote(one)}" for one in others)
-        raise click.ClickException(f"Nothing was imported as “{reference}”{advice}")
-    counts: Counter[str] = Counter()
-    earlier = 0
-    with _renewing_sums(settings), showing_task("Taking back", len(headers)) as advance:
-        for header in headers:
-            earlier += sending.count_undone(header)
-            for line in sending.undo(header.batch_id).lines:
-                if line.taken_back is not None:
-                    counts[line.taken_back] += 1
-                if (
-                    line.taken_back == LineOutcome.REFUSED
-                    and line.problem is not None
-                    and counts[LineOutcome.REFUSED] <= shown
-                ):
-                    out.print(f"  {sending.name_of(line)}: {line.problem.message}")
-            advance(1)
-    not_undone = counts[LineOutcome.REFUSED] + counts[LineOutcome.UNKNOWN]
-    summary = f"{count_rows(counts[LineOutcome.CHANGED] - earlier)} undone, {not_undone:,} refused"
-    out.print(f"{summary}, {earlier:,} undone before" if earlier else summary)
-    raise SystemExit(bool(not_undone))

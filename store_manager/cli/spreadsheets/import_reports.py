@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
+SHOWN = 20
+"""How many rows of each kind are shown without `--all`."""
+
 _NAMING = ("sku", "barcode", "email", "phone", "number", "name", "code", "supplier")
 _OF_NEW = ("name", "price", "category", "phone", "balance", "store_credit", "status")
 _WORDING_OF_BALANCES = {
@@ -119,9 +122,9 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
         return f"{sheet.cell_name_of(line.row, wrong_field)} {name}: {done.problem.message}"
     after = done.after or {}
     if done.before is None:
-        facts = ["new", *_list_main_values(line, after), *_list_balances(after)]
+        facts = ["new", *_list_main_values(line, after), *list_balances(after)]
         return f"row {line.row} {name}: {', '.join(facts)}"
-    changes = ", ".join(_list_changes(done.before, after))
+    changes = ", ".join(list_changes(done.before, after))
     shows_product = line.product_name and sheet.kind.name not in FROM_SUPPLIERS
     product = f" ({line.product_name})" if shows_product else ""
     return f"row {line.row} {name}: {changes}{product}"
@@ -143,7 +146,7 @@ def _list_main_values(line: Line, after: Mapping[str, Any]) -> list[str]:
     return [_show(after[field]) for field in _OF_NEW if field in after]
 
 
-def _list_balances(after: Mapping[str, Any]) -> list[str]:
+def list_balances(after: Mapping[str, Any]) -> list[str]:
     """Return the stocks that something new begins with, also those of 0, and its other figures that are set."""
     balances = []
     if "quantity" in after:
@@ -156,7 +159,7 @@ def _list_balances(after: Mapping[str, Any]) -> list[str]:
     return balances
 
 
-def _list_changes(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
+def list_changes(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
     """Return each change as `price 9.50 -> 9.90`. A state only changes when a retired product is restored."""
     return [
         "restored" if field == "state" else f"{field} {_show(old_value)} -> {_show(after.get(field))}"

@@ -33,7 +33,11 @@ INCLUDED: Mapping[str, frozenset[str]] = {
 }
 """Whose operations each ready-made role has."""
 
-IMPLIED: Mapping[str, str] = {"give_up_items": "swap_items"}
+IMPLIED: Mapping[str, tuple[str, ...]] = {
+    "give_up_items": ("swap_items",),
+    "list_batches": ("list_actions",),
+    "take_back_batch": ("preview_undo", "undo_action"),
+}
 """What a role also gets with an operation, because several calls could do the same. So it can approve that too."""
 
 
@@ -76,5 +80,5 @@ def resolve(needs: Mapping[str, str], own: Iterable[str] = ()) -> dict[str, froz
                     f"{', '.join(ready)}",
                     setting="STORE_ROLES",
                 )
-            roles[role] |= ready.get(part, {part, IMPLIED.get(part, part)})
+            roles[role] |= ready.get(part, {part, *IMPLIED.get(part, ())})
     return roles

@@ -163,14 +163,24 @@ class ArrivedKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Give the delivery its former cost, unless somebody has given it another one since."""
-        receipt, before = Receipts().find(line), line.before or {}
-        if receipt.item and None in before.values():
-            raise Conflict("These units had no cost before; the new one stays.")
-        present = _describe(line, receipt, products.get(line.planned_id))
-        if not (_is_same(present, before) or _is_same(present, line.after or {})):
-            raise changed_since_error()
-        _correct(line, receipt, before, batch.describe_undo())
+        _correct(line, _find_to_undo(line), line.before or {}, batch.describe_undo())
         return _outcome_of(line)
+
+    def check_undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Tell whether the delivery still has the cost of the line."""
+        _find_to_undo(line)
+        return _outcome_of(line)
+
+
+def _find_to_undo(line: Line) -> Receipt:
+    """Return the delivery of a recorded line. Raises `Conflict` or `VersionStale` if its cost must stay."""
+    receipt, before = Receipts().find(line), line.before or {}
+    if receipt.item and None in before.values():
+        raise Conflict("These units had no cost before; the new one stays.")
+    present = _describe(line, receipt, products.get(line.planned_id))
+    if not (_is_same(present, before) or _is_same(present, line.after or {})):
+        raise changed_since_error()
+    return receipt
 
 
 def _place_of(line: Line) -> StockPlace:

@@ -21,9 +21,13 @@ from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.money.opening_balances import Opening
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Callable, Iterator, Mapping
+    from uuid import UUID
 
     from store_manager.services.batches.lines import Line
+
+    type TakeOff = Callable[[UUID, UUID], bool]
+    """`opening_balances.undo`, or its preview."""
 
 CREDIT, POINTS, DEBT = OF_CUSTOMERS = "store_credit", "points", "debt"
 """The values of a customer's line that are balances."""
@@ -123,11 +127,19 @@ class GiftCardKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Take the balance off a card that was not used since."""
-        if line.before is not None:
-            return LineOutcome.UNCHANGED
-        if not opening_balances.undo(line.planned_id, batch.operation_id_of(line)):
-            raise Conflict("This gift card was used or got a new code since; its balance stays.")
-        return LineOutcome.CHANGED
+        return _take_off_card(batch, line, opening_balances.undo)
+
+    def check_undo(self, batch: Batch, line: Line) -> str:
+        """Tell whether the card was used since."""
+        return _take_off_card(batch, line, opening_balances.can_undo)
+
+
+def _take_off_card(batch: Batch, line: Line, take_off: TakeOff) -> str:
+    if line.before is not None:
+        return LineOutcome.UNCHANGED
+    if not take_off(line.planned_id, batch.operation_id_of(line)):
+        raise Conflict("This gift card was used or got a new code since; its balance stays.")
+    return LineOutcome.CHANGED
 
 
 class WithBalance(Kind):
@@ -167,16 +179,23 @@ class WithBalance(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Take off a balance that was not used since, and then undo the rest of the line."""
+        return self._undo(batch, line, opening_balances.undo, self._customers.undo)
+
+    def check_undo(self, batch: Batch, line: Line) -> str:
+        """Tell whether the balance was used since, and then check the rest of the line."""
+        return self._undo(batch, line, opening_balances.can_undo, self._customers.check_undo)
+
+    def _undo(self, batch: Batch, line: Line, take_off: TakeOff, undo_rest: Callable[[Batch, Line], str]) -> str:
         if self._field not in (line.after or {}):
-            return self._customers.undo(batch, line)
+            return undo_rest(batch, line)
         kind = KINDS[_KIND_OF[self._field]]
         card_id = kind.model.id_for(line.planned_id)
-        if not opening_balances.undo(card_id, batch.operation_id_of(line)):
+        if not take_off(card_id, batch.operation_id_of(line)):
             raise Conflict(f"This customer has used the {kind.noun} since; it stays, and so does the customer.")
         try:
-            self._customers.undo(batch, self._without_balance(line))
+            undo_rest(batch, self._without_balance(line))
         except (Conflict, VersionStale) as error:
-            raise Conflict(f"Only the {kind.noun} was taken off. {error.message}") from error
+            raise Conflict(f"Only the {kind.noun} is taken off. {error.message}") from error
         return LineOutcome.CHANGED
 
     def _opening_of(self, line: Line) -> Opening:

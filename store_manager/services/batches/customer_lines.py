@@ -177,8 +177,7 @@ class CustomerKind(ResourceKind["User"]):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Delete a new customer; what others had before is not known."""
-        if line.before:
-            raise Conflict("The store keeps no former values of customers: change this one by hand.")
+        _require_creation(line)
         if line.before is None and erasures.is_unfinished(line.planned_id):
             erasures.erase(line.planned_id, None)
             return LineOutcome.CHANGED
@@ -186,8 +185,29 @@ class CustomerKind(ResourceKind["User"]):
 
     def end(self, row: User) -> None:
         """Delete a customer who was not changed since, and has not ordered: that can't be undone."""
-        if row.updated_at != row.created_at:
-            raise VersionStale("Somebody has changed this customer since; nothing was deleted.")
-        if queries.find_page(limit=1, cursor=None, user_id=row.user_id).items:
-            raise Conflict("This customer has ordered since; nothing was deleted.")
+        _require_unused(row)
         erasures.erase(row.user_id, row.version)
+
+    def check_undo(self, batch: Batch, line: Line) -> str:
+        """Tell whether a new customer can be deleted. The line's own balances are taken off first."""
+        _require_creation(line)
+        user = lookups.find(users.USERS, line.planned_id) if line.before is None else None
+        if user is None:
+            return LineOutcome.UNCHANGED
+        if not user.erasure_begun_at:
+            _require_unused(user)
+        if (batch.lines[line.number].after or {}).keys().isdisjoint(self.foreign):
+            erasures.require_settled(user.user_id)
+        return LineOutcome.CHANGED
+
+
+def _require_creation(line: Line) -> None:
+    if line.before:
+        raise Conflict("The store keeps no former values of customers: change this one by hand.")
+
+
+def _require_unused(user: User) -> None:
+    if user.updated_at != user.created_at:
+        raise VersionStale("Somebody has changed this customer since; nothing was deleted.")
+    if queries.find_page(limit=1, cursor=None, user_id=user.user_id).items:
+        raise Conflict("This customer has ordered since; nothing was deleted.")

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid
-from store_manager.services.batches import waves
+from store_manager.models.batches import LineOutcome
+from store_manager.services.batches import steps, waves
 from store_manager.services.catalogue import products
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock.flows import UNDO_NOTE
@@ -123,6 +124,17 @@ class Kind(ABC):
     def undo(self, batch: Batch, line: Line) -> str:
         """Reverse a line, or find that it never was done; return the outcome."""
 
+    def preview_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Note as `taken_back` what an undo of these recorded lines would achieve now. It changes nothing.
+
+        The lines have their `product`. One that moves units gets those of now as `after`, and the rest as `before`.
+        """
+        steps.act_on_each(lines, partial(self.check_undo, batch), noted_as="taken_back")
+
+    def check_undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - most kinds read what has changed since
+        """Return or raise what `undo` would, without a write. By default nothing stands in its way."""
+        return LineOutcome.CHANGED
+
 
 class RoutedKind(Kind):
     """A batch whose lines are of two kinds. No two lines may be about the same thing, unless they `may_repeat`.
@@ -184,6 +196,11 @@ class RoutedKind(Kind):
     def undo(self, batch: Batch, line: Line) -> str:
         """Let the kind of the line reverse it."""
         return self._kind_of(line).undo(batch, line)
+
+    def preview_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Ask each kind."""
+        for kind, own in self._split(lines):
+            kind.preview_undo(batch, own)
 
 
 def find_named(names: Iterable[ProductName]) -> list[list[Product]]:

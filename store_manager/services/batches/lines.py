@@ -81,3 +81,8 @@ class Line:
         if isinstance(error, RequestInvalid | ReferenceInvalid):
             details["errors"] = [{"param": one.param, "message": one.message} for one in error.fields]
         self.problem = Problem(error.code, error.message, details)
+
+    def refuse_undo(self, error: StoreError) -> None:
+        """Note why the line can't be undone."""
+        self.note_error(error)
+        self.taken_back = LineOutcome.REFUSED

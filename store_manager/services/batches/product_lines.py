@@ -21,6 +21,7 @@ from store_manager.services.batches.product_value_lines import end_open_price, p
 from store_manager.services.batches.resources import (
     ResourceKind,
     changed_since_error,
+    check_former_values,
     has_values,
     send_prepared,
 )
@@ -214,8 +215,7 @@ class ProductKind(ResourceKind[Product]):
         return self._undo(batch, line)
 
     def _undo(self, batch: Batch, line: Line) -> str:
-        changes_only_values = not (product_stocks.list_planned_locations(line) or restored_products.is_planned(line))
-        if line.before is not None and changes_only_values:
+        if _changes_only_values(line):
             return super().undo(batch, line)
         product = self.find_created(line)
         if product is None:  # it was retired since, or never created
@@ -226,6 +226,36 @@ class ProductKind(ResourceKind[Product]):
         if line.before is None:
             return self._undo_creation(batch, line, product)
         return self._undo_change(batch, line)
+
+    def preview_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Check the values of each line, and then the stocks of those that are left."""
+        super().preview_undo(batch, lines)
+        possible = [line for line in lines if line.problem is None and line.product is not None]
+        for is_creation in (True, False):
+            alike = [line for line in possible if (line.before is None) == is_creation]
+            stocks = [located for line in alike for located in _list_stocks_to_undo(line)]
+            for located, expected in stock_lines.preview_undos(batch, stocks, must_be_unused=is_creation):
+                line = batch.lines[located.number]
+                if isinstance(expected, StoreError):
+                    line.refuse_undo(expected)
+                elif line.problem is None:
+                    product_stocks.note_units(line, located.location, expected)
+                    line.taken_back = LineOutcome.CHANGED
+
+    def check_undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Tell whether the product still has the values of the line."""
+        if line.product is None and not _changes_only_values(line):
+            return LineOutcome.UNCHANGED
+        if line.product is not None and line.before is None:
+            self._require_unchanged(line, line.product)
+            return LineOutcome.CHANGED
+        outcome = check_former_values(self.resource, product_stocks.without_stock(line), line.product)
+        if outcome == LineOutcome.CHANGED and _switches_tracking(line):
+            for error in ordered_products.find_tracking_errors(
+                {line.planned_id: (line.before or {})["tracked"]}
+            ).values():
+                raise error
+        return outcome
 
     def _require_unchanged(self, line: Line, product: Product) -> None:
         """Raise `VersionStale` if others have changed a product that a line has created, or the values that it set."""
@@ -258,6 +288,12 @@ class ProductKind(ResourceKind[Product]):
         # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
         products.retire_unused(product.product_id, None if has_moved else product.version)
         return LineOutcome.CHANGED
+
+
+def _changes_only_values(line: Line) -> bool:
+    """Tell whether a recorded line has neither created nor restored its product, and has counted no stock."""
+    does_more = product_stocks.list_planned_locations(line) or restored_products.is_planned(line)
+    return line.before is not None and not does_more
 
 
 def _list_stocks_to_undo(line: Line) -> list[Line]:

@@ -68,6 +68,10 @@ class ProductValuesKind(Kind):
         """Restore the former values."""
         return resources.restore_values(PRODUCTS, line)
 
+    def check_undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Tell whether the product still has the values of the line."""
+        return resources.check_former_values(PRODUCTS, line, line.product)
+
 
 @dataclass(frozen=True)
 class _GivenPrices:

@@ -50,7 +50,7 @@ from store_manager.services.orders.numbers import read_number
 from store_manager.services.purchasing import purchases, queries, settling
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
-from store_manager.services.purchasing.steps import Item, count_line_units
+from store_manager.services.purchasing.steps import Item, count_line_units, plan_outflow
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import locations
 from store_manager.services.text import normalization
@@ -154,25 +154,48 @@ class _OrderKind(Kind):
         found = consignment_rows.find(line.planned_id, serial=True)
         if found is None or found.head.status == ConsignmentStatus.VOID:
             return LineOutcome.UNCHANGED
-        mark, is_new = _mark_of(batch, line), line.before is None
-        undo_mark = f"{mark} {WITHDRAWN if is_new else UNDONE}"
+        mark, undo_mark = _mark_of(batch, line), _undo_mark_of(batch, line)
 
         def step(order: Consignment) -> Consignment | None:
             key, version, note = _key_with(undo_mark), order.head.version, fit_note(f"Taken back: {batch.describe()}")
-            own = _count(_steps_with(order, mark)) - _count(_steps_with(order, undo_mark))
-            if is_new and _count_arrived(order) != own:
-                raise Conflict("Other goods have arrived for this order since; nothing was changed.")
-            if own:
+            if own := _count_to_undo(batch, line, order):
                 items = [Item(product_id, units) for product_id, units in own.items()]
                 came, left = _sum_values(order, mark), _sum_values(order, undo_mark)
                 values = {product_id: max(came[product_id] - left[product_id], ZERO) for product_id in own}
                 return purchases.return_items(line.planned_id, items, version, key, note=note, values=values)
-            if is_new and not _was_closed(order):
+            if line.before is None and not _was_closed(order):
                 return purchases.close(line.planned_id, version, key, note=note)
             return None
 
         order = _advance(PURCHASE_ORDERS.get(line.planned_id, serial=True), step)
         return LineOutcome.CHANGED if _steps_with(order, undo_mark) else LineOutcome.UNCHANGED
+
+    def check_undo(self, batch: Batch, line: Line) -> str:
+        """Tell whether the units of a line are still there to be sent back."""
+        order = consignment_rows.find(line.planned_id)
+        if order is None or order.head.status == ConsignmentStatus.VOID:
+            return LineOutcome.UNCHANGED
+        own = _count_to_undo(batch, line, order)
+        if own:
+            plan_outflow(locations.resolve(order.head.destination), own, own, {}, line.planned_id)
+        arrived = _count_arrived(order).total()
+        line.after = _describe(line.planned_id, order.head.status, arrived)
+        if line.before is not None:
+            line.before = {"received": arrived - own.total()}
+        would_close = line.before is None and not _was_closed(order)
+        return LineOutcome.CHANGED if own or would_close else LineOutcome.UNCHANGED
+
+
+def _undo_mark_of(batch: Batch, line: Line) -> str:
+    return f"{_mark_of(batch, line)} {WITHDRAWN if line.before is None else UNDONE}"
+
+
+def _count_to_undo(batch: Batch, line: Line, order: Consignment) -> Counter[UUID]:
+    """Return the units of a line that are not undone. Raises `Conflict` if its new order has others, too."""
+    own = _count(_steps_with(order, _mark_of(batch, line))) - _count(_steps_with(order, _undo_mark_of(batch, line)))
+    if line.before is None and _count_arrived(order) != own:
+        raise Conflict("Other goods have arrived for this order since; nothing was changed.")
+    return own
 
 
 class PurchaseKind(_OrderKind):

@@ -7,22 +7,29 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from decimal import Decimal
-from typing import Any
+from functools import partial
+from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from store_manager import clocks
 from store_manager.dao import batches as batch_rows
 from store_manager.dao import changes as change_rows
 from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown, RequestInvalid
 from store_manager.models.batches import CUSTOMERS, BatchLine, LineOutcome
+from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.kinds import Batch
 from store_manager.services.batches.lines import Line, Problem
+from store_manager.services.requests.paging import MAX_PORTION, Page, read_page
 from store_manager.services.text.normalization import normalize_code
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
 
 SCOPE = "BATCH"
 """Where the list of changes has the batches; those with a reference are also listed under it."""
@@ -45,6 +52,44 @@ def list_scopes(batch_id: UUID, reference: str | None, action_id: UUID | None) -
     """Return all scopes of a batch, beginning with that of all batches."""
     of_action = [scope_of_action(action_id)] if action_id and action_id != batch_id else []
     return [*scopes_of(reference), *of_action]
+
+
+def find_page(
+    scope: str,
+    *,
+    limit: int,
+    cursor: str | None,
+    between: tuple[datetime, datetime] | None = None,
+    read_heads: Callable[[list[UUID]], dict[UUID, BatchLine]] = batch_rows.find_heads,
+) -> Page[BatchLine]:
+    """Return a page of the heads of a scope's batches, newest first. `read_heads` may leave some out."""
+    now = clocks.now()
+    return read_page(
+        partial(change_rows.walk, scope),
+        read_heads,
+        cursor=cursor,
+        limit=limit,
+        keep=lambda _: True,
+        between=between or (now - timedelta(days=KEPT_DAYS), now + timedelta(days=1)),
+        # A call that was sent again may have listed the batch twice: only one of the times is that of the batch.
+        position_of=position_of,
+    )
+
+
+def list_heads(scope: str, between: tuple[datetime, datetime] | None = None) -> Iterator[BatchLine]:
+    """Yield the heads of all batches of a scope, newest first."""
+    cursor: str | None = None
+    while True:
+        page = find_page(scope, limit=MAX_PORTION, cursor=cursor, between=between)
+        yield from page.items
+        cursor = page.next
+        if cursor is None:
+            return
+
+
+def position_of(head: BatchLine) -> str:
+    """Return the position of a batch in its scopes. Later batches sort last."""
+    return listing_rows.position_of(head.batch_id, head.created_at)
 
 
 def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:

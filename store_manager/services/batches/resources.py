@@ -170,6 +170,35 @@ def restore_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line
     return LineOutcome.UNCHANGED
 
 
+def check_former_values[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line, row: RowT | None) -> str:
+    """Return or raise what `restore_values` would, given the active row of the line."""
+    before = line.before or {}
+    shop.require_known(before)
+    if row is None:
+        raise resource.not_found_error(line.planned_id)
+    if not needs_change(row, line.after or {}, before):
+        return LineOutcome.UNCHANGED
+    if any(column.name in before for column in resource.unique):
+        require_free_values(resource, row.replace(**before))
+    return LineOutcome.CHANGED
+
+
+def require_free_values[RowT: UniqueModel](resource: UniqueResource[RowT], row: RowT) -> None:
+    """Raise `Conflict` if another active row has one of a row's unique values."""
+    [taken] = lookups.find_taken(resource, [row])
+    if taken is not None:
+        raise taken
+
+
+def needs_change(row: StoreModel, before: dict[str, Any], after: dict[str, Any]) -> bool:
+    """Tell whether a row lacks the values `after`. Raises `VersionStale` if it then lacks those `before`, too."""
+    if has_values(row, after):
+        return False
+    if not has_values(row, before):
+        raise changed_since_error()
+    return True
+
+
 def send_prepared[RowT: UniqueModel](resource: UniqueResource[RowT], line: Line) -> bool:
     """Send the write that a line has prepared for its row. Return False if it has none, or if the row has changed."""
     prepared = line.prepared.pop(VALUES, None)
@@ -192,10 +221,8 @@ def _replace[RowT: UniqueModel](
     shop.require_known(after)  # a tax class may have been removed since
     for _ in conditional.attempts():
         row = lookups.get(resource, row_id)
-        if has_values(row, after):
+        if not needs_change(row, before, after):
             return False
-        if not has_values(row, before):
-            raise changed_since_error()
         with suppress(VersionStale):  # other values were changed at this moment
             row_changes.change(resource, row_id, after, row.version)
             return True

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.errors import ProductNotFound, field_error
 from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Kind, find_products
-from store_manager.services.batches.resources import refuse_changed_since_preview
+from store_manager.services.batches.resources import refuse_changed_since_preview, require_free_values
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations
 from store_manager.services.unique_values import lookups
@@ -79,4 +79,12 @@ class RetirementKind(Kind):
             return LineOutcome.UNCHANGED
         locations.require_everywhere()
         products.restore(line.planned_id)
+        return LineOutcome.CHANGED
+
+    def check_undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
+        """Tell whether the product is still retired, and its codes are still free."""
+        if line.product is not None:
+            return LineOutcome.UNCHANGED
+        locations.require_everywhere()
+        require_free_values(products.PRODUCTS, products.PRODUCTS.read(line.planned_id))
         return LineOutcome.CHANGED

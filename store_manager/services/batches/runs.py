@@ -23,8 +23,6 @@ from uuid import UUID, uuid4
 
 from store_manager import clocks
 from store_manager.dao import batches as batch_rows
-from store_manager.dao import changes as change_rows
-from store_manager.dao import listings as listing_rows
 from store_manager.database import context
 from store_manager.errors import BatchNotFound, Contended, KeyInUse, KeySpent, StoreError, field_error
 from store_manager.models.batches import (
@@ -42,7 +40,6 @@ from store_manager.models.batches import (
     BatchLine,
     LineOutcome,
 )
-from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
@@ -59,7 +56,7 @@ from store_manager.services.batches.balance_lines import (
 )
 from store_manager.services.batches.customer_lines import CustomerKind
 from store_manager.services.batches.history_lines import HistoryKind
-from store_manager.services.batches.kinds import Batch, Kind, RoutedKind
+from store_manager.services.batches.kinds import Batch, Kind, RoutedKind, find_products_again
 from store_manager.services.batches.lines import Line, Problem
 from store_manager.services.batches.previews import EXPECTED
 from store_manager.services.batches.product_lines import ProductKind
@@ -70,7 +67,6 @@ from store_manager.services.batches.retirement_lines import RetirementKind, is_r
 from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.batches.supplier_lines import SupplierOrOfferKind
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
@@ -81,6 +77,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import StockPlace
+    from store_manager.services.requests.paging import Page
 
 __all__ = [
     "Batch",
@@ -352,17 +349,27 @@ def _not_found_error(batch_id: UUID) -> BatchNotFound:
 
 def find_page(*, limit: int, cursor: str | None, reference: str | None = None) -> Page[BatchLine]:
     """Return a page of the batches, or of those with this reference, newest first: what belongs to all their lines."""
-    now = clocks.now()
-    return read_page(
-        partial(change_rows.walk, scopes_of(reference)[-1]),
-        batch_rows.find_heads,
-        cursor=cursor,
-        limit=limit,
-        keep=lambda _: True,
-        between=(now - timedelta(days=KEPT_DAYS), now + timedelta(days=1)),
-        # A call that was sent again may have listed the batch twice: only one of the times is that of the batch.
-        position_of=lambda head: listing_rows.position_of(head.batch_id, head.created_at),
-    )
+    return records.find_page(scopes_of(reference)[-1], limit=limit, cursor=cursor)
+
+
+def list_standing(batch: Batch) -> list[Line]:
+    """Return the lines that have changed something, or may have, and are not undone."""
+    return [
+        line
+        for line in batch.lines
+        if line.outcome in (LineOutcome.CREATED, LineOutcome.CHANGED, LineOutcome.UNKNOWN)
+        and line.taken_back in (None, LineOutcome.REFUSED, LineOutcome.UNKNOWN)
+    ]
+
+
+def preview_undo(batch: Batch) -> None:
+    """Give each line of a recorded batch the `taken_back` that an undo would have now. It changes nothing."""
+    todo = list_standing(batch)
+    for line in batch.lines:
+        line.taken_back = line.taken_back and LineOutcome.UNCHANGED  # of those that are undone already
+    with context.deadline(LEASE_S):
+        find_products_again([line for line in todo if line.product_id])
+        KINDS[batch.head.kind].preview_undo(batch, todo[::-1])
 
 
 def undo(batch_id: UUID) -> Batch:
@@ -379,12 +386,7 @@ def undo(batch_id: UUID) -> Batch:
             raise _not_found_error(batch_id)
         batch = _read_allowed(recorded)
         head, kind = batch.head, KINDS[batch.head.kind]
-        todo = [
-            line
-            for line in batch.lines
-            if line.outcome in (LineOutcome.CREATED, LineOutcome.CHANGED, LineOutcome.UNKNOWN)
-            and line.taken_back in (None, LineOutcome.REFUSED, LineOutcome.UNKNOWN)
-        ]
+        todo = list_standing(batch)
         if head.taken_back_at and not todo:
             return batch
         if head.taken_back_at is None:

@@ -49,6 +49,7 @@ from store_manager.services.stock.flows import (
 from store_manager.services.stock.lots import at_unit_cost
 from store_manager.services.stock.operations import Operation
 from store_manager.services.system import upgrades
+from store_manager.utils import parallel
 from store_manager.utils.records import replace
 
 if TYPE_CHECKING:
@@ -157,6 +158,17 @@ class StockKind(Kind):
     def undo(self, batch: Batch, line: Line) -> str:
         """Add the units that the line removed, or remove those that it added; sales since then stay."""
         return LineOutcome.CHANGED if undo_units(batch, [line]) else LineOutcome.UNCHANGED
+
+    def preview_undo(self, batch: Batch, lines: list[Line]) -> None:
+        """Compare the opposite movements with the present balances, one after the other."""
+        for line in lines:
+            line.taken_back, line.problem = LineOutcome.UNCHANGED, None
+        for line, expected in preview_undos(batch, lines):
+            if isinstance(expected, StoreError):
+                line.refuse_undo(expected)
+            else:
+                _note_units(line, expected)
+                line.taken_back = LineOutcome.CHANGED
 
 
 def _note_units(line: Line, done: UnitsChange) -> str:
@@ -403,6 +415,42 @@ def prepare_undo(batch: Batch, lines: list[Line], seen: dict[StockId, Stock], *,
     for line, undo in undos:
         if isinstance(undo, Operation):
             _prepare(line, undo, seen)
+
+
+def preview_undos(
+    batch: Batch, lines: list[Line], *, must_be_unused: bool = False
+) -> list[tuple[Line, UnitsChange | StoreError]]:
+    """Return the lines whose units `undo_units` would move or refuse, each with its error or with what is undone.
+
+    The change that is undone ends with the units of now: a delivery of 10 into a stock that has 12 now is 2 -> 12.
+    """
+    seen = find_stocks(lines)
+
+    def decide(line: Line) -> Operation | StoreError | _NoUndo:
+        stock = seen.get(_place_of(line).stock_id)
+        if stock is None:
+            return _NoUndo.NOTHING_MOVED
+        movements = list(balances.read_back(stock, since=_began_at(batch), first=USUAL_LATER_MOVEMENTS))
+        try:
+            return _decide_undo(batch, line, stock, movements, must_be_unused=must_be_unused)
+        except (Conflict, RequestInvalid) as error:
+            return error
+
+    expected: list[tuple[Line, UnitsChange | StoreError]] = []
+    by_location: dict[str, list[tuple[Line, Operation]]] = {}
+    for line, undo in parallel.read_each(decide, lines):
+        if isinstance(undo, StoreError):
+            expected.append((line, undo))
+        elif isinstance(undo, Operation) and undo.quantity > 0 and line.product is None:
+            expected.append((line, ReferenceInvalid("This product is retired. Restore it, and undo again.", [])))
+        elif isinstance(undo, Operation):
+            by_location.setdefault(line.location, []).append((line, replace(undo, expected_version=None)))
+    for location, undos in by_location.items():
+        changes = balances.preview_changes([(line.planned_id, undo) for line, undo in undos], location)
+        for (line, _), change in zip(undos, changes, strict=True):
+            undone = change if isinstance(change, StoreError) else UnitsChange(change.after, change.before)
+            expected.append((line, undone))
+    return expected
 
 
 def undo_units(batch: Batch, lines: list[Line], *, must_be_unused: bool = False) -> bool:

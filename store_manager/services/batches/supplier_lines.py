@@ -16,6 +16,7 @@ from store_manager.services.batches.resources import (
     changed_since_error,
     compare_values,
     has_values,
+    needs_change,
     refuse_changed_since_preview,
 )
 from store_manager.services.catalogue import suppliers
@@ -149,15 +150,31 @@ class SupplierKind(Kind):
         """Restore the former values. Retire a new supplier that nobody has changed or ordered from."""
         if line.before is not None:
             return LineOutcome.CHANGED if _replace(line, _new_values(line), line.before) else LineOutcome.UNCHANGED
-        supplier = supplier_rows.find(line.planned_id, serial=True)
-        if supplier is None or supplier.retired_at or supplier.request_id != batch.operation_id_of(line):
+        supplier = _find_unused(batch, line)
+        if supplier is None:
             return LineOutcome.UNCHANGED
-        if not has_values(supplier, dict.fromkeys(("contact", "email", "phone", "address")) | _new_values(line)):
-            raise changed_since_error()
-        if queries.find_page(PURCHASE_ORDER, limit=1, supplier_id=supplier.supplier_id).items:
-            raise Conflict("The shop has ordered from this supplier; nothing was changed.")
         suppliers.retire(supplier.supplier_id, supplier.version)
         return LineOutcome.CHANGED
+
+    def check_undo(self, batch: Batch, line: Line) -> str:
+        """Tell whether the supplier is still as the line has left it."""
+        if line.before is None:
+            would_change = _find_unused(batch, line) is not None
+        else:
+            would_change = needs_change(suppliers.get(line.planned_id), _new_values(line), line.before)
+        return LineOutcome.CHANGED if would_change else LineOutcome.UNCHANGED
+
+
+def _find_unused(batch: Batch, line: Line) -> Supplier | None:
+    """Return the supplier that a line has created, unless it is retired. Raises if others have changed or used it."""
+    supplier = supplier_rows.find(line.planned_id, serial=True)
+    if supplier is None or supplier.retired_at or supplier.request_id != batch.operation_id_of(line):
+        return None
+    if not has_values(supplier, dict.fromkeys(("contact", "email", "phone", "address")) | _new_values(line)):
+        raise changed_since_error()
+    if queries.find_page(PURCHASE_ORDER, limit=1, supplier_id=supplier.supplier_id).items:
+        raise Conflict("The shop has ordered from this supplier; nothing was changed.")
+    return supplier
 
 
 def _plan_supplier(line: Line, given: SupplierLine, supplier: Supplier | None) -> None:
@@ -179,9 +196,7 @@ def _new_values(line: Line) -> dict[str, Any]:
 def _replace(line: Line, before: dict[str, Any], after: dict[str, Any]) -> bool:
     """Change a supplier's values; return False if it has the new ones. Raises `VersionStale` if it has others."""
     supplier = suppliers.get(line.planned_id)
-    if has_values(supplier, after):
+    if not needs_change(supplier, before, after):
         return False
-    if not has_values(supplier, before):
-        raise changed_since_error()
     suppliers.change(supplier.supplier_id, after, supplier.version)
     return True

@@ -7,6 +7,7 @@ number is the key of the operation. So of two imports that run at the same time,
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
@@ -101,28 +102,49 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
 
     Returns false, and changes nothing, if the card was used or got a new code since.
     """
-    card, earlier = card_rows.find(card_id, serial=True), _list_openings(card_id)
-    own = [number for number, one in enumerate(earlier, 1) if one.import_id == import_id and number % 2]
-    if card is None or not own:
+    card = card_rows.find(card_id, serial=True)
+    own = _find_own_opening(card_id, import_id)
+    if card is None or own is None:
         return True
-    first = earlier[own[-1] - 1]
-
-    def build(present: Card) -> CardOperation:
-        later = [one for one in gift_cards.history(card_id) if one.at >= first.at and one.kind != CardAction.OPENING]
-        if present.kind == ACCOUNT and not later:
-            return CardOperation(
-                kind=CardAction.OPENING, amount=-first.amount, held=first.held and -first.held, import_id=import_id
-            )
-        # A customer's credit may have grown by a refund, which stays.
-        if any(present.is_gift_card or present.kind == ACCOUNT or one.amount < 0 for one in later):
-            raise InsufficientBalance("The card was used.")
-        return CardOperation(kind=CardAction.OPENING, amount=-first.owed, import_id=import_id)
-
+    number, opening = own
     try:
-        card_bookings.apply_and_book(card, _key_of(own[-1] + 1), build)
+        card_bookings.apply_and_book(card, _key_of(number + 1), partial(_build_undo, opening))
     except InsufficientBalance:
         return False
     return True
+
+
+def can_undo(card_id: UUID, import_id: UUID) -> bool:
+    """Return what `undo` would. Writes nothing."""
+    card = card_rows.find(card_id)
+    own = _find_own_opening(card_id, import_id)
+    if card is None or own is None:
+        return True
+    number, opening = own
+    try:
+        _build_undo(opening, card)
+    except InsufficientBalance:
+        return card_rows.find_operation(card_id, _key_of(number + 1)) is not None
+    return True
+
+
+def _find_own_opening(card_id: UUID, import_id: UUID) -> tuple[int, CardOperation] | None:
+    """Return the latest opening that an import has made, with its number."""
+    numbered = enumerate(_list_openings(card_id), 1)
+    own = [(number, opening) for number, opening in numbered if opening.import_id == import_id and number % 2]
+    return own[-1] if own else None
+
+
+def _build_undo(opening: CardOperation, card: Card) -> CardOperation:
+    """Return the operation that takes an opening off a card. Raises `InsufficientBalance` if the card was used."""
+    later = [one for one in gift_cards.history(card.card_id) if one.at >= opening.at and one.kind != CardAction.OPENING]
+    if card.kind == ACCOUNT and not later:
+        held = opening.held and -opening.held
+        return CardOperation(kind=CardAction.OPENING, amount=-opening.amount, held=held, import_id=opening.import_id)
+    # A customer's credit may have grown by a refund, which stays.
+    if any(card.is_gift_card or card.kind == ACCOUNT or one.amount < 0 for one in later):
+        raise InsufficientBalance("The card was used.")
+    return CardOperation(kind=CardAction.OPENING, amount=-opening.owed, import_id=opening.import_id)
 
 
 def _build_card(opening: Opening) -> Card:

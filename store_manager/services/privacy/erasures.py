@@ -124,11 +124,16 @@ def _mark(user_id: UUID, version: int | None) -> None:
     raise Contended("Other requests keep changing this user; nothing was changed.")
 
 
-def _require_nothing_owed(user_id: UUID) -> None:
-    """Raise `CustomerOwes` or `OrdersOpen`. After an erasure, nobody could tell whose the money is."""
+def require_settled(user_id: UUID) -> None:
+    """Raise `CustomerOwes` unless a customer's account and store credit are at zero."""
     accounts.require_settled(accounts.find(user_id, serial=True))
     if credit := _read_store_credit(user_id):
         raise CustomerOwes(f"The customer has {credit} in store credit. Pay it out or void it first.")
+
+
+def _require_nothing_owed(user_id: UUID) -> None:
+    """Raise `CustomerOwes` or `OrdersOpen`. After an erasure, nobody could tell whose the money is."""
+    require_settled(user_id)
     if paid := list(filter(holds_money, open_orders.find_of_customer(user_id))):
         raise open_orders.orders_open_error("The shop holds this customer's money for open orders.", paid)
 

@@ -1,4 +1,4 @@
-"""Sends a file to the store piece by piece, as `imports` has planned it, and undoes its batches.
+"""Sends a file to the store piece by piece, as `imports` has planned it, and undoes an action.
 
 Both try again while the database does not respond. A client of the API sends the pieces to `/batches` itself.
 """
@@ -9,22 +9,23 @@ import time
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
-from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown
+from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, OutcomeUnknown
 from store_manager.models.batches import LineOutcome
 from store_manager.services.batches import runs
 from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
-from store_manager.services.catalogue import products, supplier_matches
+from store_manager.services.catalogue import supplier_matches
 from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.layout.kinds import DELIVERY
 from store_manager.services.spreadsheets.sheets import Spool
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from datetime import datetime
     from uuid import UUID
 
     from store_manager.models import BatchLine
     from store_manager.services.batches.runs import Batch
+    from store_manager.services.batches.undos import UndoPart
     from store_manager.services.spreadsheets.imports import Plan, ReadLines
     from store_manager.services.spreadsheets.sheets import Line, Sheet
 
@@ -168,29 +169,25 @@ class Sender:
             self.refusals[line.row] = done.problem.message
 
 
-def count_undone(header: BatchLine) -> int:
-    """Return how many lines of a batch are undone already."""
-    return (
-        sum(line.taken_back == LineOutcome.CHANGED for line in runs.get(header.batch_id).lines)
-        if header.taken_back_at
-        else 0
-    )
+def finish_undo(step: Callable[[list[BatchLine], str | None], UndoPart], heads: list[BatchLine]) -> Iterator[UndoPart]:
+    """Yield the parts of an undo or its preview. Each is tried for `PATIENCE_S`, until all its lines have an outcome.
 
-
-def undo(batch_id: UUID) -> Batch:
-    """Undo a batch, and try again for `PATIENCE_S` while the database does not respond."""
+    Raises the errors of the database after that time.
+    """
+    cursor: str | None = None
     end = time.monotonic() + PATIENCE_S
     while True:
         try:
-            return runs.undo(batch_id)
-        except DatabaseUnavailable, OutcomeUnknown:
+            part = step(heads, cursor)
+            if any(line.outcome == LineOutcome.UNKNOWN for line in part.lines):
+                raise OutcomeUnknown("The database did not respond for some rows. Run the same command again.")  # noqa: TRY301 - tried again as the others
+        except DatabaseUnavailable, OutcomeUnknown, Contended:
             if time.monotonic() > end:
                 raise
-        time.sleep(PAUSE_S)
-
-
-def name_of(line: runs.Line) -> str:
-    """Return the SKU of a line's product. Without a product that is on sale, return the line's number, name or id."""
-    found = products.find_named([{"product_id": line.product_id}])[0] if line.product_id else []
-    after = line.after or {}
-    return found[0].sku if found else str(after.get("number") or after.get("name") or line.planned_id)
+            time.sleep(PAUSE_S)
+            continue
+        yield part
+        if part.next is None:
+            return
+        cursor = part.next
+        end = time.monotonic() + PATIENCE_S

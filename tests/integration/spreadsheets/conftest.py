@@ -29,6 +29,17 @@ def command(monkeypatch, tmp_path):
 
 
 @pytest.fixture
+def undo(command):
+    """Undo the latest action, or the one before so many others, as a person would: by the id that the list shows."""
+
+    def run(*options, ago=0, status=0):
+        action_id = command("undo").splitlines()[ago].split()[0]
+        return command("undo", "--yes", action_id, *options, status=status)
+
+    return run
+
+
+@pytest.fixture
 def run(monkeypatch, tmp_path):
     """The command line, on the connection of this process and in an empty folder."""
     monkeypatch.setattr(connections, "connect", lambda _: create_autospec(connections.Database, instance=True))

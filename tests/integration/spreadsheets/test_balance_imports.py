@@ -37,7 +37,7 @@ def undo(api, batch_id):
 
 
 def test_cards_come_in_once_pay_for_a_sale_and_are_undone_unless_they_were_used(
-    command, api, database, settings, caplog
+    command, api, database, settings, caplog, undo
 ):
     used, unused = new_code(), new_code()
     content = f"Gift card number,Name,Balance¶{used},Ann,$20.00¶{unused},Bo,5.50"
@@ -50,7 +50,7 @@ def test_cards_come_in_once_pay_for_a_sale_and_are_undone_unless_they_were_used(
     refusal = command("import", "--yes", content=content.replace("5.50", "55.00"), status=1)
     assert "came in before as 5.50" in refusal
     assert (balance_of(used), balance_of(unused)) == (12, Decimal("5.50"))
-    said += command("import", "--undo", content=content, status=1)
+    said += undo(status=1)
     assert "1 row undone, 1 refused" in said
     assert (balance_of(used), balance_of(unused)) == (12, 0)
     stored = str(dump(database, settings, ("batches", "changes", "gift_cards", "journal")))
@@ -65,14 +65,14 @@ def test_a_batch_refuses_a_code_that_collides_with_another_line_or_card(api):
     assert balance_of(sold) == 0
 
 
-def test_customers_get_their_credit_once_and_lose_it_by_an_undo(command, api):
+def test_customers_get_their_credit_once_and_lose_it_by_an_undo(command, api, undo):
     known, new = (f"{uuid4().hex}@example.com" for _ in range(2))
     api.call("POST", "/users", name="Ann", email=known)
     content = f"Customer Name,Email,Store credit¶Ann,{known},20.00¶Bo,{new},7.00"
     assert "store_credit (none) -> 20.00" in command("import", "--yes", content=content)
     assert "2 unchanged" in command("import", "--yes", "--reference", known, content=content)
     assert (credit_of(api, known), credit_of(api, new)) == (20, 7)
-    assert "2 rows undone" in command("import", "--undo", content=content)
+    assert "2 rows undone" in undo()
     assert (credit_of(api, known), api.call("GET", f"/users?email={new}")["users"]) == (0, [])
 
 
@@ -120,7 +120,7 @@ def test_a_manager_neither_brings_in_nor_undoes_a_balance(api, monkeypatch):
     assert (balance_of(card["code"]), credit_of(api, customer["email"])) == (5, 5)
 
 
-def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_they_were_used(command, api):
+def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_they_were_used(command, api, undo):
     def points_of(user_id):
         return api.call("GET", f"/users/{user_id}/points")["points"]
 
@@ -140,18 +140,18 @@ def test_points_come_in_once_beside_credit_pay_for_a_sale_and_are_undone_unless_
     assert [one["kind"] for one in api.call("GET", f"/users/{ann}/points/history")["changes"]] == ["OPENING"]
 
     api.call("POST", "/sales", user_id=ann, items=[new_item("1.00")], payments=[{"method": "STORE_POINTS"}])
-    assert "1 row undone, 1 refused" in command("import", "--undo", content=content, status=1)
+    assert "1 row undone, 1 refused" in undo(ago=1, status=1)
     assert (points_of(ann), points_of(bo), credit_of(api, emails[1])) == (20, 0, 0)
 
 
-def test_a_company_names_only_a_new_customer(command, api):
+def test_a_company_names_only_a_new_customer(command, api, undo):
     known, new = (f"{uuid4().hex}@example.com" for _ in range(2))
     phone = str(uuid4().int)[:10]
     command("import", "--yes", content=f"Name,Email,Phone¶Ann,{known},¶,,{phone}")
     content = f"Company,Email,Phone¶Bolt,{known},¶Acme,{new},¶Nord,,{phone}"
     assert "2 unchanged, 1 new" in command("import", "--yes", content=content)
     assert [api.call("GET", f"/users?email={one}")["users"][0]["name"] for one in (known, new)] == ["Ann", "Acme"]
-    command("import", "--undo", content=content)
+    undo()
     assert api.call("GET", f"/users?email={new}")["users"] == []
 
 

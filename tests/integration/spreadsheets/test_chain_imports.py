@@ -63,7 +63,7 @@ def test_missing_locations_are_created_in_one_step_and_the_exports_come_back_equ
     assert held(client, mug, "west")[0] == 3
 
 
-def test_suppliers_and_their_offers_come_in_and_can_be_undone(client, command, mug, word):
+def test_suppliers_and_their_offers_come_in_and_can_be_undone(client, command, mug, word, undo):
     content = f"Supplier,E-mail,SKU,Supplier SKU,Cost each,Case size,Lead days¶{word},a@b.ca,{word},M-1,3.1234,6,12"
     options = ("import", "--yes", "--as", "suppliers", "--reference", word)
     command(*options, "--preview", content=content)
@@ -76,13 +76,13 @@ def test_suppliers_and_their_offers_come_in_and_can_be_undone(client, command, m
     assert offer.items() <= client.get(f"/products/{mug}").json.items()
     assert "2 unchanged" in command(*options, content=content)
 
-    command("import", "--undo", "--reference", word)
+    undo()
     assert client.get(f"/suppliers?search={word}").json["suppliers"] == []
     assert client.get(f"/products/{mug}").json.get("supplier") is None
 
 
 def test_an_order_books_each_unit_once_also_after_a_failure_a_later_export_and_an_undo(
-    client, command, mug, word, monkeypatch
+    client, command, mug, word, monkeypatch, undo
 ):
     supplier_id = client.post("/suppliers", json={"name": word}).json["supplier_id"]
 
@@ -109,13 +109,14 @@ def test_an_order_books_each_unit_once_also_after_a_failure_a_later_export_and_a
     [order] = client.get(f"/purchase-orders?supplier_id={supplier_id}").json["purchase_orders"]
     assert (order["status"], held(client, mug)) == ("CLOSED", (7, "18.02"))
 
-    command("import", "--undo", "--reference", word)
+    for ago in range(2):
+        undo(ago=ago)
     assert held(client, mug) == (0, None), "its only cost is undone"
     send("complete", 4, 3)
     assert held(client, mug) == (7, "18.02")
 
 
-def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(client, command, mug, word):
+def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(client, command, mug, word, undo):
     supplier_id = client.post("/suppliers", json={"name": word}).json["supplier_id"]
     items = [{"product_id": mug, "quantity": 5, "unit_cost": "2.00"}]
     order = client.post("/purchase-orders", json={"supplier_id": supplier_id, "items": items}).json
@@ -124,7 +125,7 @@ def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(cl
 
     note = f"PO number,SKU,Received,Rejected¶{order['number']},{word},4,1"
     command("import", "--yes", "--reference", f"{word}-0", content=note)
-    command("import", "--undo", "--reference", f"{word}-0")
+    undo()
     assert (held(client, mug), client.get(url).json["items"][0]["outstanding"]) == ((0, None), 5)
     for _ in range(2):
         command("import", "--yes", "--reference", f"{word}-1", content=note)
@@ -135,7 +136,7 @@ def test_a_delivery_against_an_order_is_booked_once_and_needs_a_flag_for_more(cl
     assert "than was ordered" in command(*options, content=note, status=1)
     command(*options, "--allow-more", content=note)
     assert held(client, mug) == (6, "13.50")
-    command("import", "--undo", "--reference", f"{word}-2")
+    undo()
     assert held(client, mug) == (3, "6.00")  # a wrong cost does not stay in the average
 
 
@@ -156,7 +157,7 @@ def test_a_delivery_is_refused_if_goods_arrive_after_its_preview(client, command
 
 
 @pytest.mark.usefixtures("chain")
-def test_past_sales_count_once_at_their_shops_also_after_an_import_without_shops(client, command, word):
+def test_past_sales_count_once_at_their_shops_also_after_an_import_without_shops(client, command, word, undo):
     def locations_of(number):
         return sorted(one["location"] for one in client.get(f"/orders?search={number}").json["orders"])
 
@@ -167,7 +168,7 @@ def test_past_sales_count_once_at_their_shops_also_after_an_import_without_shops
     assert "Done: 1 unchanged, 3 new" in command("import", "--yes", content=content)
     assert "4 unchanged" in command("import", "--yes", "--reference", word, content=content)
     assert (locations_of(f"{word}a"), locations_of(f"{word}b")) == (["main", "north", "south"], ["main"])
-    command("import", "--undo", content=content)
+    undo()
     assert (locations_of(f"{word}a"), locations_of(f"{word}b")) == ([], ["main"])
 
 

@@ -66,10 +66,11 @@ def test_with_yes_an_unread_amount_stops_the_import_and_its_option_lets_it_go_on
     assert find_product(sku).price == Decimal("9.50")
 
 
-def test_without_a_terminal_nothing_waits_for_a_confirmation(run, sku):
+def test_without_a_terminal_nothing_waits_for_a_confirmation(run, sku, undo):
     done = run("import", "list.csv", input="y\n")
     assert ("“Listino” is not read, but may be" in done.stdout, is_sold(sku)) == (True, True)
-    assert (run("import", "list.csv", "--undo", "--yes").exit_code, is_sold(sku)) == (0, False)
+    undo()
+    assert not is_sold(sku)
 
 
 def test_the_api_asks_only_on_request_and_remembers_the_kind(settings, database):

@@ -30,7 +30,7 @@ from tests.support.shop.shops import find_product, is_sold
 pytestmark = pytest.mark.usefixtures("database")
 
 
-def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: Path) -> None:
+def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, undo: Any, tmp_path: Path) -> None:
     known, new, wrong = shops.new_product(name="Souris"), shops.new_key(), shops.new_key()
     file = tmp_path / "Printemps.csv"
     file.write_text(f"Réf;Nom;Prix\n{known.sku};Rat;31,99\n{new};Lampe;1 234,50 $\n{wrong};Tasse;5 €\n", "utf-8")
@@ -40,7 +40,7 @@ def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: 
     assert "C4: “5 €” is not in" in looked.stdout
     assert (looked.exit_code, is_sold(new), find_product(known.sku).name) == (1, False, "Souris")
 
-    for said in ("import --undo --reference 'Printemps.csv ", "2 unchanged"):
+    for said in ("To undo it: store-manager undo ", "2 unchanged"):
         done = run("import", str(file), "--yes")
         assert said in done.stdout
         assert (done.exit_code, find_product(new).price, find_product(known.sku).name) == (
@@ -48,7 +48,7 @@ def test_a_file_is_looked_at_first_done_once_and_taken_back(run: Any, tmp_path: 
             Decimal("1234.50"),
             "Rat",
         ), done.output
-    assert run("import", str(file), "--undo").exit_code == 0
+    undo()
     assert (is_sold(new), find_product(known.sku).name) == (False, "Souris")
     assert run("import", str(file), "--yes").exit_code == 1
     assert (is_sold(new), find_product(known.sku).name) == (True, "Rat")
@@ -86,7 +86,7 @@ def test_a_preview_names_an_open_price_and_shows_no_zero(run, tmp_path):
     assert f"row 2 {sku}: new, Repair, open price" in run("import", str(file), "--preview").stdout
 
 
-def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_path: Path) -> None:
+def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, undo: Any, tmp_path: Path) -> None:
     mouse, lamp, reference = shops.new_product(5), shops.new_product(), shops.new_key()
     file = tmp_path / "delivery.csv"
     verb = ("import", str(file), "--as", "delivery", "--reference", reference, "--yes")
@@ -98,7 +98,7 @@ def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_p
     assert [balances.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 2]
     file.write_text(f"sku;qty\n{mouse.sku};30\n{lamp.sku};3\n")
     assert "Another delivery was booked" in run(*verb).stderr
-    assert run("import", "--undo", "--reference", reference).exit_code == 0
+    undo()
     assert run(*verb).exit_code == 0
     assert [balances.get(one.product_id).on_hand for one in (mouse, lamp)] == [35, 3]
 
@@ -178,7 +178,7 @@ def test_an_earlier_price_list_is_compared_with_the_store_again(run):
     assert "B “Price” -> price" in done.stdout
 
 
-def test_missing_prices_and_shared_codes_come_in_once_and_are_undone(run):
+def test_missing_prices_and_shared_codes_come_in_once_and_are_undone(run, undo):
     known, unpriced, shared = shops.new_product(name="Pan"), shops.new_key(), shops.new_key()
     rows = [f"{known.sku},Pan,", f"{unpriced},Sal,", f"{shared},Mel,2", f"{shared},Ajo,3"]
     for said, order in (("Done: 1 unchanged, 3 new", rows), ("4 unchanged", rows[::-1])):
@@ -192,9 +192,9 @@ def test_missing_prices_and_shared_codes_come_in_once_and_are_undone(run):
 
     bring(run, f"SKU,Price¶{unpriced},4")
     assert (find_product(unpriced).price, find_product(unpriced).open_price) == (4, False)
-    run("import", "file.csv", "--undo")
+    undo()
     assert find_product(unpriced).open_price
-    assert "3 rows undone" in bring(run, "¶".join(["Codigo,Nombre,Precio", *rows]), "--undo").stdout
+    assert "3 rows undone" in undo(ago=1)
     assert not is_sold(unpriced)
 
 
@@ -259,7 +259,7 @@ def test_the_api_lists_unknown_columns_and_remembers_their_fields_on_request(set
     assert "no such,5,There is no product" in send(corrections="true").json["corrections"]
 
 
-def test_a_catalogue_arrives_in_one_pass_survives_its_export_and_is_undone(run, settings, database):
+def test_a_catalogue_arrives_in_one_pass_survives_its_export_and_is_undone(run, settings, database, undo):
     key = shops.new_key()
     content = (
         "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Cost per item,"
@@ -278,7 +278,8 @@ def test_a_catalogue_arrives_in_one_pass_survives_its_export_and_is_undone(run, 
     assert bring(run, table.text).stdout.endswith("Would be 1 unchanged\n")
     assert "Would be 2 unchanged" in bring(run, content).stdout
     header, *rows = run("export", "products").stdout.splitlines()
-    assert (run("import", "file.csv", "--undo").exit_code, is_sold(key)) == (0, False)
+    undo()
+    assert not is_sold(key)
     assert bring(run, "¶".join([header, *(row for row in rows if key in row)])).exit_code == 0
     assert described() == expected
 
@@ -299,22 +300,14 @@ def test_a_customer_with_only_a_phone_is_imported_once(run):
     assert "1 unchanged" in bring(run, content).stdout
 
 
-def test_past_sales_come_in_once_and_leave_the_stock_alone(run):
+def test_past_sales_come_in_once_and_leave_the_stock_alone(run, undo):
     mug, number = shops.new_product(5), shops.new_key()[:12]
     content = f"Invoice,SKU,Qty,Date,Price¶{number},{mug.sku},2,2009-03-04,3¶C{number},{mug.sku},-1,2009-03-04,3"
     assert "Done: 2 new" in bring(run, content).stdout
     assert "2 unchanged" in bring(run, content).stdout
     assert balances.get(mug.product_id).on_hand == 5
-    assert run("import", "file.csv", "--undo").stdout.endswith("2 rows undone, 0 refused\n")
-    assert run("import", "file.csv", "--undo").stdout.endswith("0 rows undone, 0 refused, 2 undone before\n")
-
-
-@pytest.mark.parametrize("option", [("--preview",), ("--refused", "refused.csv")])
-def test_an_undo_refuses_the_options_that_it_would_ignore(run, option):
-    key = shops.new_key()
-    bring(run, f"SKU,Name,Price¶{key},Mug,5")
-    refused = run("import", "file.csv", "--undo", *option)
-    assert (refused.exit_code, option[0] in refused.stderr, is_sold(key)) == (2, True, True)
+    assert undo().endswith("2 rows undone, 0 refused\n")
+    assert undo().endswith("0 rows undone, 0 refused, 2 with nothing to undo\n")
 
 
 def test_the_rows_to_correct_are_not_written_under_the_name_of_a_workbook(run):
@@ -417,16 +410,3 @@ def test_a_negative_count_empties_the_stock_only_on_request(run):
     for options, units in (((), 5), (("--negative-as-zero",), 0)):
         bring(run, f"SKU,Stock¶{mug.sku},-2", *options)
         assert balances.get(mug.product_id).on_hand == units
-
-
-@pytest.mark.parametrize(("options", "shown"), [((), 1), (("--all",), 2)])
-@pytest.mark.parametrize("named_by", ["file", "reference"])
-def test_all_shows_every_row_that_an_undo_refuses(run, monkeypatch, named_by, options, shown):
-    monkeypatch.setattr(import_command, "SHOWN", 1)
-    mugs = shops.new_product(), shops.new_product()
-    reference = ("--reference", shops.new_key()) if named_by == "reference" else ()
-    bring(run, "¶".join(["SKU,Price", *(f"{mug.sku},8" for mug in mugs)]), *reference)
-    for mug in mugs:
-        products.change(mug.product_id, {"price": Decimal(9)}, None)
-    said = run("import", "--undo", *(reference or ["file.csv"]), *options).stdout
-    assert (sum(mug.sku in said for mug in mugs), said.splitlines()[-1]) == (shown, "0 rows undone, 2 refused")

@@ -13,7 +13,7 @@ from tests.support.shop.tills import configured_shop
 pytestmark = [pytest.mark.usefixtures("database"), pytest.mark.one_location]
 
 
-def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(command, api):
+def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(command, api, undo):
     key, day = uuid4().hex, "2006-04-11"
     content = (
         "Name,Financial Status,Subtotal,Total,Discount Amount,Created at,Lineitem quantity,Lineitem name,"
@@ -29,7 +29,7 @@ def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(command
     assert "Done: 3 new, 1 skipped" in command("import", "--yes", content=content)
     assert "3 unchanged" in command("import", "--yes", content=content)
     assert revenue() == ["26.50"]
-    command("import", "--undo", content=content)
+    undo()
     assert revenue() == []
 
 
@@ -81,7 +81,7 @@ def test_base_products_and_their_packs_come_in_from_one_file(command):
 
 @pytest.mark.parametrize("first_import", ["merged", "south alone"])
 def test_a_receipt_that_is_stored_under_the_bare_number_does_not_come_in_again_with_its_shop(
-    command, api, first_import
+    command, api, first_import, undo
 ):
     number, day, header = uuid4().hex, "2006-05-17", "Date,Store,Receipt no,SKU,Qty,Unit price"
     north, south = f"¶{day},North,{number},A,1,9.00", f"¶{day},South,{number},B,1,4.00"
@@ -95,8 +95,8 @@ def test_a_receipt_that_is_stored_under_the_bare_number_does_not_come_in_again_w
     before = sales()
     said = command("import", "--yes", "--as", "history", content=header + north + south, status=1)
     assert (sales(), "Undo that import" in " ".join(said.split())) == (before, True)
-    command("import", "--undo", "--reference", number)
+    undo()
     for _ in range(2):
         command("import", "--yes", "--as", "history", content=header + north + south)
     assert sales() == [(2, "13.00")]
-    command("import", "--undo", "--as", "history", content=header + north + south)
+    undo()

@@ -180,10 +180,10 @@ def test_a_cost_that_is_not_imported_teaches_nothing(berries, script, post, aske
     assert (asked(berries, "2.63"), held(berries)) == ("2.63", (0, 0))
 
 
-def test_a_case_size_ends_a_cost_that_was_accepted_by_mistake(cola, script, command, asked):
+def test_a_case_size_ends_a_cost_that_was_accepted_by_mistake(cola, script, asked, undo):
     reference = ("--reference", new_key())
     script(delivery(cola, "12.24"), "--supplier", cola.supplier, "--accept-cost", "2", *reference)
-    command("import", "--undo", *reference)
+    undo()
     script(delivery(cola, "12.24"), "--supplier", cola.supplier, "--case-size", "2=24", *reference)
     assert held(cola) == (7 * 24, 7 * Decimal("12.24"))
     assert asked(cola, "12.24 293.76") == "293.76"

@@ -12,7 +12,7 @@ from tests.support.shop.promotions import remove_promotions
 pytestmark = pytest.mark.usefixtures("database")
 
 
-def test_an_import_offers_to_restore_a_retired_product_with_its_pack_and_can_be_undone(api, run):
+def test_an_import_offers_to_restore_a_retired_product_with_its_pack_and_can_be_undone(api, run, undo):
     sled = create(api, 8)
     pack = create(api, pack_of=sled["product_id"], pack_units=2)
     api.request("DELETE", url(sled))
@@ -25,7 +25,7 @@ def test_an_import_offers_to_restore_a_retired_product_with_its_pack_and_can_be_
 
     assert "Done: 1 changed, 1 unchanged" in run("import", "winter.csv", "--yes", "--reference=Winter").stdout
     assert (api.get(url(sled))["price"], available(api, sled), available(api, pack)) == ("12.00", 8, 4)
-    assert run("import", "--undo", "--reference=Winter").exit_code == 0
+    undo()
     assert found(api, f"sku={sled['sku']}") == []
     assert api.call("POST", f"{url(sled)}/restoration")["price"] == "9.00"
 

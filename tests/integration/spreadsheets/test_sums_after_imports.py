@@ -29,7 +29,7 @@ def read_from_sums(api, monkeypatch):
     return read
 
 
-def test_the_command_ends_with_the_sums_of_an_import_and_of_its_undo(command, read_from_sums):
+def test_the_command_ends_with_the_sums_of_an_import_and_of_its_undo(command, read_from_sums, undo):
     for number, price in enumerate(("9.00", "4.00")):
         content = f"Date,Receipt no,SKU,Qty,Unit price¶2006-05-17,{number},A,1,{price}"
         command("import", "--yes", "--as", "history", content=content)
@@ -37,7 +37,7 @@ def test_the_command_ends_with_the_sums_of_an_import_and_of_its_undo(command, re
     assert journal.list_days(journal.FIRST_TIME, datetime.fromisoformat("2006-06-01")) == [], (
         "so no sum of the journal is outdated"
     )
-    command("import", "--undo", "--as", "history", content=content)
+    undo()
     assert read_from_sums("2006-05-17") == ["9.00"]
 
 

@@ -32,7 +32,7 @@ def values_of(product):
     return now.name, now.price, now.cost
 
 
-def test_with_yes_a_supplier_s_list_stops_and_names_the_option_that_changes_only_costs(run, mug, supplier_list):
+def test_with_yes_a_supplier_s_list_stops_and_names_the_option_that_changes_only_costs(run, mug, supplier_list, undo):
     stopped = run("import", supplier_list, "--yes")
     assert (stopped.exit_code, values_of(mug)) == (1, (mug.name, 9, 3))
     assert re.findall(r"\((--.*)\)", stopped.stderr) == [
@@ -44,7 +44,7 @@ def test_with_yes_a_supplier_s_list_stops_and_names_the_option_that_changes_only
     assert (doubted.exit_code, "--match ROW=SKU" in doubted.stdout, values_of(mug)) == (1, True, (mug.name, 9, 3))
     done = run("import", supplier_list, "--yes", "--as", "costs", "--column", "Item code=sku")
     assert (done.exit_code, values_of(mug), is_sold(f"X{mug.sku}")) == (0, (mug.name, 9, Decimal("3.20")), False)
-    assert run("import", supplier_list, "--as", "costs", "--undo").exit_code == 0
+    undo()
     assert values_of(mug) == (mug.name, 9, 3)
 
 

@@ -52,7 +52,7 @@ def note_of(product, units=10):
     return f"SKU,Delivered,Unit cost\n{product.sku},{units},2.00\n".encode()
 
 
-def test_an_invoice_books_once_in_any_format_and_another_seller_has_its_own_numbers(book, mug):
+def test_an_invoice_books_once_in_any_format_and_another_seller_has_its_own_numbers(book, mug, undo):
     invoice = invoice_of(mug, charges="5.00")
     book(invoice.pdf())
     assert "imported before" in book(invoice.ubl())
@@ -63,20 +63,20 @@ def test_an_invoice_books_once_in_any_format_and_another_seller_has_its_own_numb
     assert "Are these the same goods?" in book(replace(invoice, seller="Acme and Co Ltd").ubl(), status=1)
     book(replace(invoice, seller="Bolt").ubl(), "--goods", "new")
     assert held(mug.product_id) == (20, "60.00")
-    book(invoice.ubl(), "--undo")
+    undo(ago=2)
     assert held(mug.product_id) == (10, "30.00")
 
 
-def test_a_delivery_that_was_booked_under_the_bare_number_is_a_question_and_is_undone_by_it(book, command, mug):
+def test_a_delivery_that_was_booked_under_the_bare_number_is_a_question_until_it_is_undone(book, mug, undo):
     invoice, other = invoice_of(mug), shops.new_product(0)
     book(note_of(other), "--reference", invoice.number)
     assert "a number that this invoice has too" in book(invoice.cii(), status=1)
-    command("import", "--undo", "--reference", invoice.number)
+    undo()
     book(invoice.cii())
     assert (held(mug.product_id), held(other.product_id)[0]) == ((10, "25.00"), 0)
 
 
-def test_an_invoice_after_its_delivery_note_only_corrects_the_costs(api, book, mug, monkeypatch):
+def test_an_invoice_after_its_delivery_note_only_corrects_the_costs(api, book, mug, monkeypatch, undo):
     book(note_of(mug, 3), "--reference", shops.new_key())
     book(note_of(mug), "--reference", number := shops.new_key())
     api.sell(item(str(mug.product_id), 1))
@@ -90,7 +90,7 @@ def test_an_invoice_after_its_delivery_note_only_corrects_the_costs(api, book, m
 
     batch_id = api.call("GET", "/batches?limit=1")["batches"][0]["batch_id"]
     assert api.call("GET", f"/batches/{batch_id}")["lines"][0]["from"] == {"cost": "2.00", "value": "20.00"}
-    book(invoice.cii(), "--undo")
+    undo()
     assert held(mug.product_id) == before
     monkeypatch.setattr(AccessKeys, "are_needed", property(lambda _: True, lambda *_: None), raising=False)
     monkeypatch.setattr(access, "_identify", lambda _: Caller("Marie", "clerk", UUID(int=1)))
@@ -105,7 +105,7 @@ def test_a_delivery_note_after_its_invoice_is_a_question(book, mug):
     assert held(mug.product_id) == (20, "45.00")
 
 
-def test_an_invoice_receives_its_order_or_corrects_what_has_arrived_of_it(api, book, mug):
+def test_an_invoice_receives_its_order_or_corrects_what_has_arrived_of_it(api, book, mug, undo):
     cup = shops.new_product(0)
     goods = [item(str(one.product_id), 20, unit_cost="2.00") for one in (mug, cup)]
     order = purchase(api, *goods).sent()
@@ -119,7 +119,7 @@ def test_an_invoice_receives_its_order_or_corrects_what_has_arrived_of_it(api, b
     assert order.draft["number"] in book(second.cii(), status=1)
     book(second.cii(), "--goods", "arrived")
     assert [held(one.product_id) for one in (mug, cup)] == [(20, "50.00"), (25, "60.00")]
-    book(second.ubl(), "--undo")
+    undo()
     assert [held(one.product_id) for one in (mug, cup)] == [(20, "45.00"), (25, "40.00")]
     assert order.audit(timedelta(0)) == []
 
@@ -144,14 +144,14 @@ def test_a_late_invoice_finds_the_order_or_the_delivery_that_it_names(api, book,
     assert [held(one.product_id) for one in (mug, cup)] == [(10, "25.00")] * 2
 
 
-def test_the_costs_of_an_arrival_are_corrected_by_one_step_and_undone_by_one(api, book):
+def test_the_costs_of_an_arrival_are_corrected_by_one_step_and_undone_by_one(api, book, undo):
     goods = [shops.new_product(0) for _ in range(3)]
     order = purchase(api, *(item(str(one.product_id), 10, unit_cost="2.00") for one in goods)).sent()
     order.post("arrivals", *(item(str(one.product_id), 10) for one in goods))
     lines = [Billed("Mug", 10, "25.00", sku=one.sku) for one in goods]
     invoice = SupplierInvoice(lines, shops.new_key(), order=order.draft["number"]).ubl()
     book(invoice, "--goods", "arrived")
-    assert "3 rows undone" in book(invoice, "--undo")
+    assert "3 rows undone" in undo()
     assert [held(one.product_id) for one in goods] == [(10, "20.00")] * 3
     steps = purchase_lines.find_order(order.draft["number"]).steps  # an order has room for only so many
     assert [one.row.action for one in steps].count(StepAction.COST) == 2
@@ -175,7 +175,7 @@ def confirm(api, sheet):
 
 
 @pytest.mark.parametrize("other", ["case_sizes", "purchase_order"])
-def test_of_two_people_who_have_both_passed_the_check_only_one_books_the_invoice(api, book, mug, other):
+def test_of_two_people_who_have_both_passed_the_check_only_one_books_the_invoice(api, book, mug, other, undo):
     order = purchase(api, item(str(mug.product_id), 10, unit_cost="2.00")).sent()
     invoice, choices = invoice_of(mug).ubl(), {"case_sizes": '{"1": 6}', "purchase_order": order.draft["number"]}
     sheets = [
@@ -184,7 +184,7 @@ def test_of_two_people_who_have_both_passed_the_check_only_one_books_the_invoice
     ]
     assert [confirm(api, one) for one in (*sheets, sheets[0])] == [207, 422, 207]
     assert held(mug.product_id) == (10, "25.00")
-    book(invoice, "--undo")
+    undo()
     book(invoice, "--case-size", "1=6")
     assert held(mug.product_id) == (60, "25.00")
 
@@ -207,18 +207,18 @@ def test_a_delivery_that_version_1_2_has_booked_is_not_booked_again(book, mug, m
     assert held(mug.product_id) == (10, "20.00")
 
 
-def test_goods_that_have_arrived_get_the_amounts_of_their_invoice_to_the_cent(api, book, mug):
+def test_goods_that_have_arrived_get_the_amounts_of_their_invoice_to_the_cent(api, book, mug, undo):
     cup, nail = shops.new_product(0), shops.new_product(0, price=Decimal(50))
     order = purchase(api, item(str(cup.product_id), 3000, unit_cost="0.02")).sent()
     order.post("arrivals", item(str(cup.product_id), 3000, free=100))
     for product, units in ((mug, 3000), (nail, 1), (nail, 1), (nail, 1)):
         book(note_of(product, units), "--reference", shops.new_key())
     lines = [Billed("Mug", units, "100.00", sku=one.sku) for one, units in ((mug, 3000), (cup, 3100), (nail, 3))]
-    book(invoice := SupplierInvoice(lines, shops.new_key()).ubl(), "--goods", "arrived")
+    book(SupplierInvoice(lines, shops.new_key()).ubl(), "--goods", "arrived")
     assert [held(one.product_id)[1] for one in (mug, cup, nail)] == ["100.00"] * 3
     shown = api.call("GET", f"/purchase-orders/{order.draft['purchase_order_id']}")
     assert ("'0.0333'" in str(shown), order.audit(timedelta(0))) == (True, [])
-    book(invoice, "--undo")
+    undo()
     assert [held(one.product_id)[1] for one in (mug, cup, nail)] == ["6000.00", "60.00", "6.00"]
 
 
@@ -241,13 +241,7 @@ def test_the_command_unpacks_a_pdf_in_a_process_with_little_memory(book, mug):
     assert "needs more memory" in book(pdf_with(swollen), status=1)
 
 
-def test_the_undo_of_a_file_that_is_now_read_in_another_way_names_its_earlier_imports(command, mug):
-    said = command("import", "--yes", "--as", "costs", content=f"SKU,Cost¶{mug.sku},3.00")
-    refusal = command("import", "--undo", "--as", "costs", content=f"SKU,Cost¶{mug.sku},4.00", status=1)
-    assert said.partition("--undo ")[2].strip() in " ".join(refusal.split())
-
-
-def test_a_manager_adds_the_costs_of_an_invoice_that_a_clerk_has_booked(book, mug, monkeypatch):
+def test_a_manager_adds_the_costs_of_an_invoice_that_a_clerk_has_booked(book, mug, monkeypatch, undo):
     book(note_of(mug), "--reference", shops.new_key())
     invoice = invoice_of(mug).ubl()
     with monkeypatch.context() as as_clerk:
@@ -256,12 +250,12 @@ def test_a_manager_adds_the_costs_of_an_invoice_that_a_clerk_has_booked(book, mu
     assert held(mug.product_id) == (20, "40.00")
     book(invoice, "--goods", "arrived")
     assert held(mug.product_id) == (20, "45.00")
-    book(invoice, "--undo")
+    undo()
     assert held(mug.product_id) == (10, "20.00")
 
 
 @pytest.mark.usefixtures("chain")
-def test_an_invoice_without_a_location_finds_the_goods_that_a_branch_has_booked(api, book, mug):
+def test_an_invoice_without_a_location_finds_the_goods_that_a_branch_has_booked(api, book, mug, undo):
     book(note_of(mug), "--reference", shops.new_key(), "--location", "north")
     invoice = invoice_of(mug).ubl()
     assert ", North, " in " ".join(book(invoice, status=1).split())
@@ -271,12 +265,13 @@ def test_an_invoice_without_a_location_finds_the_goods_that_a_branch_has_booked(
     cup = shops.new_product(0)
     order = purchase(api, item(str(cup.product_id), 10, unit_cost="2.00"), location="north").sent()
     invoice = invoice_of(cup, order=order.draft["number"]).ubl()
-    for options in ((), ("--undo",), ()):  # the order stays closed
-        book(invoice, *options)
+    book(invoice)
+    undo()  # the order stays closed
+    book(invoice)
     assert (held(cup.product_id, "north"), held(cup.product_id)[0]) == ((10, "25.00"), 0)
 
 
-def test_a_credit_note_returns_goods_at_their_cost_and_is_no_loss(api, book, mug):
+def test_a_credit_note_returns_goods_at_their_cost_and_is_no_loss(api, book, mug, undo):
     def read_books():
         books = api.call("GET", f"/stocks/reports/roll-forward?product_id={mug.product_id}")
         return books["supplier_returns"], books["cost_of_sales"], books["losses"]
@@ -287,7 +282,7 @@ def test_a_credit_note_returns_goods_at_their_cost_and_is_no_loss(api, book, mug
     book(note.ubl(), "--goods", "returned")
     assert held(mug.product_id) == (6, "15.00"), "they leave at the average of 2.50"
     assert read_books() == ("-8.00", "-2.00", "0.00")
-    book(note.cii(), "--undo")
+    undo()
     assert (held(mug.product_id), read_books()) == ((10, "25.00"), ("0.00", "0.00", "0.00"))
 
 

@@ -3,6 +3,7 @@
 from contextlib import ExitStack
 from dataclasses import replace
 from unittest.mock import Mock
+from uuid import UUID
 
 import pytest
 from click.testing import CliRunner
@@ -100,7 +101,7 @@ def test_a_takeover_lets_the_standby_write_and_stops_a_server_that_was_left_runn
 
 
 @pytest.mark.parametrize(
-    "words", ["recover", "sample", "audit --repair", "audit --finish-upgrade", "import --undo --reference r"]
+    "words", ["recover", "sample", "audit --repair", "audit --finish-upgrade", f"undo {UUID(int=1)}"]
 )
 def test_a_command_of_the_standby_writes_nothing(at, words):
     sites.take_over(at("east"))

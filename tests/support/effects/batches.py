@@ -1,10 +1,12 @@
 """Batches and spreadsheets."""
 
+from functools import partial
 from io import BytesIO
 
 from openpyxl import Workbook
 
 from store_manager import clocks
+from store_manager.services.requests.paging import encode_cursor
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.catalogue import product_values, user_values
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice
@@ -168,6 +170,58 @@ def list_batches(shop):
             "POST", "/batches/prices", {"reference": reference, "lines": [{"product_id": shop.product(), "price": 7}]}
         )
     return shop.pages("/batches", {"?reference": shop.word})
+
+
+@case("list_actions")
+def list_actions(shop):
+    list_batches(shop)
+    return shop.pages("/actions", {"?reference": shop.word})
+
+
+def send_action(shop):
+    """Return the URL of an action of two batches, and the cursor that leaves out the second one."""
+    first, second = ({"lines": [{"product_id": shop.product(), "price": 7}]} for _ in range(2))
+    batch = shop.send("POST", "/batches/prices", first)
+    shop.send("POST", "/batches/prices", second | {"action_id": batch["action_id"]})
+    return f"/actions/{batch['action_id']}", encode_cursor(f"{batch['created_at']}/{batch['batch_id']}")
+
+
+def continue_action(kind, line, shop):
+    first = shop.send("POST", "/batches/prices", {"lines": [{"product_id": shop.product(), "price": 7}]})
+    vary = {"action_id": first["action_id"]}
+    return Call(f"/batches/{kind}", {"lines": [line]}, vary, read="/actions?limit=1", only=("actions",))
+
+
+_UNKNOWN_GOODS = {"number": "7", "items": [{"sku": "NONE", "quantity": 1}]}
+for _kind, _line in {
+    "products": {"sku": "NONE"},
+    "prices": {"sku": "NONE", "price": 8},
+    "counts": {"sku": "NONE", "quantity": 1},
+    "adjustments": {"sku": "NONE", "delta": 1, "reason": "FOUND"},
+    "customers": {"name": "Ida"},
+    "balances": {"code": "7783 3200 4711 0816", "balance": 5},
+    "history": {
+        "number": "7",
+        "sold_at": "2024-06-26T10:59:00Z",
+        "items": [{"sku": "A", "quantity": 1, "unit_price": 1}],
+    },
+    "suppliers": {"supplier": "Acme", "sku": "NONE"},
+    "purchases": _UNKNOWN_GOODS | {"supplier": "Acme"},
+    "arrivals": _UNKNOWN_GOODS,
+}.items():
+    case(f"batch_{_kind}")(partial(continue_action, _kind, _line))
+
+
+@case("preview_undo")
+def preview_undo(shop):
+    url, cursor = send_action(shop)
+    return Call(f"{url}/undo", vary={"?cursor": cursor})
+
+
+@case("undo_action")
+def undo_action(shop):
+    url, cursor = send_action(shop)
+    return Call(url, vary={"?cursor": cursor})
 
 
 @case("read_spreadsheet")

@@ -17,10 +17,10 @@ ALWAYS = ("TORN", "ANSWER", "RETRY")
 
 HALF_STATES = (
     HalfState("A new address has reached only some orders of a swap", "set_address-swapped"),
-    HalfState("A batch or its undo has done only some of its work", "batch_|take_back_batch"),
+    HalfState("A batch or its undo has done only some of its work", "batch_|take_back_batch|undo_action"),
     HalfState(
         "The record of a batch says `unknown` for lines that are done",
-        "batch_|take_back_batch",
+        "batch_|take_back_batch|undo_action",
         r"/batches/\S+ \.lines\.",
         ("ANSWER",),
     ),

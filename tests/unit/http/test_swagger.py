@@ -145,6 +145,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "POST /webhooks/{webhook_id}/resumption",
         *(f"POST /batches/{kind}" for kind in KINDS),
         *("GET /batches", "GET /batches/{batch_id}", "DELETE /batches/{batch_id}"),
+        *("GET /actions", "GET /actions/{action_id}/undo", "DELETE /actions/{action_id}"),
         "POST /spreadsheets",
         *("GET /journal/export", "GET /journal/period", "GET /journal/closings", "POST /journal/closings"),
         *("GET /journal/closings/{closing_id}", "DELETE /journal/closings/{closing_id}"),
