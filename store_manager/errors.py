@@ -8,12 +8,13 @@ StoreError
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable, CursorExpired
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
 │             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound,
-│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound, MailNotFound, QuoteNotFound
+│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound, MailNotFound, QuoteNotFound,
+│             StocktakeNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
 │             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits,
 │             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore, InvoiceExists, QuoteStateConflict,
-│             SaleDoesNotFit
+│             StocktakeStateConflict, ArrivalMayBeCounted, SaleDoesNotFit
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -198,6 +199,12 @@ class QuoteNotFound(NotFound):
     code = "QUOTE_NOT_FOUND"
 
 
+class StocktakeNotFound(NotFound):
+    """There is no stocktake or shelf with this id, or it has expired."""
+
+    code = "STOCKTAKE_NOT_FOUND"
+
+
 class MailNotFound(NotFound):
     """There is no mail with this id, or it has expired, or its customer was deleted."""
 
@@ -323,6 +330,18 @@ class QuoteStateConflict(Conflict):
     """The quote was used or withdrawn, or it has expired."""
 
     code = "QUOTE_STATE_CONFLICT"
+
+
+class StocktakeStateConflict(Conflict):
+    """The stocktake was booked or discarded, has no counts, or is full."""
+
+    code = "STOCKTAKE_STATE_CONFLICT"
+
+
+class ArrivalMayBeCounted(Conflict):
+    """A count since the dispatch found a surplus of arriving goods; `details["surpluses"]` names them."""
+
+    code = "ARRIVAL_MAY_BE_COUNTED"
 
 
 class ConsignmentStateConflict(Conflict):

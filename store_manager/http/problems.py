@@ -88,6 +88,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "TRANSFER_NOT_FOUND": ProblemType(404, "Transfer not found", "Check the id."),
     "PURCHASE_ORDER_NOT_FOUND": ProblemType(404, "Purchase order not found", "Check the id."),
     "MAIL_NOT_FOUND": ProblemType(404, "Mail not found", "Check the id. Mail is kept for seven days."),
+    "STOCKTAKE_NOT_FOUND": ProblemType(404, "Stocktake not found", "Check the ids. Stocktakes are kept for 400 days."),
     "QUOTE_NOT_FOUND": ProblemType(404, "Quote not found", "Check the id. Quotes are kept for 450 days."),
     "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
@@ -126,6 +127,10 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     ),
     "QUOTE_STATE_CONFLICT": ProblemType(
         409, "The quote is not open", "`quote_status` says why. Leave out `quote_id` for today's prices."
+    ),
+    "STOCKTAKE_STATE_CONFLICT": ProblemType(409, "The stocktake does not allow this", "`detail` says why."),
+    "ARRIVAL_MAY_BE_COUNTED": ProblemType(
+        409, "A count may include these goods", "Give each product in `surpluses` its `already_counted`, or 0."
     ),
     "CONSIGNMENT_STATE_CONFLICT": ProblemType(
         409, "The transfer or purchase order does not allow this now", "`detail` says what it allows."
@@ -261,6 +266,14 @@ SHORT_LINE = Representation(
         "available": WholeField(required=True, description="Units that can be sold, sent or received", example=1),
     },
 )
+SURPLUS = Representation(
+    "CountedSurplus",
+    {
+        "product_id": IdField(required=True, description="The product"),
+        "quantity": WholeField(required=True, description="The units that counts have added", example=5),
+        "counted_at": TimeField(required=True, description="When the last of them was made, UTC"),
+    },
+)
 OPEN_ORDER = Representation(
     "OpenOrder",
     {
@@ -302,6 +315,9 @@ PROBLEM = Representation(
             description="With `ORDER_STATE_CONFLICT`: the present status",
             example="PAID",
             limits=vocabularies.ORDER_STATUS,
+        ),
+        "surpluses": restx.List(
+            restx.Nested(SURPLUS.model), description="With `ARRIVAL_MAY_BE_COUNTED`: what was found since the dispatch"
         ),
         "quote_status": TextField(
             description="With `QUOTE_STATE_CONFLICT`: the present status",
