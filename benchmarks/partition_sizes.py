@@ -123,6 +123,7 @@ BOUNDS = {
     "stock_ledger": Bound(LEDGER_SPAN, "a span"),
     "valuations": Bound(1, "a product that 30 locations move every day for 20 years", 8_000_000),
     "closed_stock": Bound(PRODUCTS // valuations.BUCKETS, "all products, each at 30 locations", 5_000),
+    "closed_stock_sums": Bound(61, "30 locations, and a loss of every product", 20_000),
     "month_closings": Bound(3 * 1_200, "100 years, with each month reopened once", 500),
     "closed_money": Bound(DAYS, "a first closing of 100 years", 2_000),
     "orders": Bound(orders.MAX_ROWS, "the longest order"),

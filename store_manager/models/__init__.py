@@ -73,7 +73,7 @@ from store_manager.models.suppliers import Supplier, SupplierListing, SupplierMa
 from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import GroupMember, User, UserListing, UserListingDirectory
-from store_manager.models.valuations import ClosedStock, Valuation
+from store_manager.models.valuations import ClosedStock, ClosedStockSum, Valuation
 
 Order = OrderRow
 """The Model of the table `orders`. The services use `orders.Order` instead, which holds all rows of one order."""
@@ -81,6 +81,7 @@ Order = OrderRow
 MODELS: tuple[type[StoreModel], ...] = (
     MonthClosing,  # first, so that a backup has all that its closings have read
     ClosedStock,
+    ClosedStockSum,
     ClosedMoney,
     Product,
     ProductListing,
@@ -184,6 +185,7 @@ __all__ = [
     "Claim",
     "ClosedMoney",
     "ClosedStock",
+    "ClosedStockSum",
     "ConfirmedLayout",
     "ConsignmentListing",
     "ConsignmentListingDirectory",

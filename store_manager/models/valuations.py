@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
-from store_manager.models.frozen_columns import FrozenMap
+from store_manager.models.frozen_columns import FrozenList, FrozenMap
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -77,3 +77,33 @@ class ClosedStock(StoreModel):
     books = columns.Text()
     totals = columns.Text()
     """Only in a closing's last month: the running totals at its end. The three texts are packed as in `Valuation`."""
+
+
+class ClosedStockSum(StoreModel):
+    """The sum of a closed month's `ClosedStock` at a location. Serves: every total of the stock on closed days.
+
+    It is derived, and backups leave it out. One batch writes the whole partition, which always has a row for `all`.
+    That row has the lists of products, and the others have the amounts.
+
+    Partition size: 1 or 2 rows of about 5 kB for each location, and 20 bytes for each product with a loss.
+    """
+
+    __table_name__ = "closed_stock_sums"
+
+    closing_id = columns.UUID(partition_key=True)
+    month = columns.Date(partition_key=True)
+    location = columns.Text(primary_key=True)
+    has_cost = columns.Boolean(primary_key=True)
+    """Whether it adds up the products that had a cost, or the others."""
+    opening = FrozenList(columns.Tuple(columns.VarInt(), columns.VarInt()))
+    """The units and the cents on hand, in transit and owed."""
+    entries = FrozenList(
+        columns.Tuple(
+            columns.Date(), columns.Boolean(), columns.Text(), columns.VarInt(), columns.VarInt(), columns.Boolean()
+        )
+    )
+    """Each has its day, whether it is in transit, its figure, its units, its cents, and whether it is a correction."""
+    loss_product_ids = FrozenList(columns.UUID())
+    """The products that may have a loss in the month."""
+    left_out_product_ids = FrozenList(columns.UUID())
+    """The products whose books the sums lack, because no report showed them yet, such as an import's drafts."""
