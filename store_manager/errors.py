@@ -187,6 +187,18 @@ class PurchaseOrderNotFound(NotFound):
     code = "PURCHASE_ORDER_NOT_FOUND"
 
 
+class SupplierReturnNotFound(NotFound):
+    """There is no return to a supplier with this id."""
+
+    code = "SUPPLIER_RETURN_NOT_FOUND"
+
+
+class BillNotFound(NotFound):
+    """The supplier has no bill with this id."""
+
+    code = "BILL_NOT_FOUND"
+
+
 class SupplierNotFound(NotFound):
     """There is no supplier with this id, or it is retired and can't change."""
 
@@ -291,6 +303,24 @@ class SupplierExists(Conflict):
     """The name belongs to a supplier, `details["supplier_id"]`."""
 
     code = "SUPPLIER_EXISTS"
+
+
+class BillExists(Conflict):
+    """The supplier has a bill with this number, `details["bill_id"]`."""
+
+    code = "BILL_EXISTS"
+
+
+class DeliveryBilled(Conflict):
+    """Another bill charges this delivery, or no more credit is expected for this return."""
+
+    code = "DELIVERY_BILLED"
+
+
+class BillStateConflict(Conflict):
+    """The status of a supplier's bill does not allow the requested step."""
+
+    code = "BILL_STATE_CONFLICT"
 
 
 class StockShort(Conflict):

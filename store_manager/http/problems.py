@@ -27,7 +27,7 @@ from store_manager.errors import (
     TotalChanged,
 )
 from store_manager.http import former_tills, hints, rates, vocabularies
-from store_manager.http.fields import IdField, TextField, TimeField, WholeField
+from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.proxies import locate
 from store_manager.http.representations import Representation
 
@@ -87,6 +87,8 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "SUPPLIER_NOT_FOUND": ProblemType(404, "Supplier not found", "Check the id. Archived suppliers can only be read."),
     "TRANSFER_NOT_FOUND": ProblemType(404, "Transfer not found", "Check the id."),
     "PURCHASE_ORDER_NOT_FOUND": ProblemType(404, "Purchase order not found", "Check the id."),
+    "SUPPLIER_RETURN_NOT_FOUND": ProblemType(404, "Return not found", "Check the id."),
+    "BILL_NOT_FOUND": ProblemType(404, "Bill not found", "Check the ids of the bill and of its supplier."),
     "MAIL_NOT_FOUND": ProblemType(404, "Mail not found", "Check the id. Mail is kept for seven days."),
     "STOCKTAKE_NOT_FOUND": ProblemType(404, "Stocktake not found", "Check the ids. Stocktakes are kept for 400 days."),
     "QUOTE_NOT_FOUND": ProblemType(404, "Quote not found", "Check the id. Quotes are kept for 450 days."),
@@ -110,6 +112,11 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         409, "Another user has this e-mail address", "Choose another. `user_id` names that customer."
     ),
     "SUPPLIER_EXISTS": ProblemType(409, "A supplier has this name", "Use or change the supplier in `supplier_id`."),
+    "BILL_EXISTS": ProblemType(409, "The supplier has a bill with this number", "Compare the bill in `bill_id`."),
+    "DELIVERY_BILLED": ProblemType(
+        409, "Another bill has this delivery or return", "Leave it out, or change that bill."
+    ),
+    "BILL_STATE_CONFLICT": ProblemType(409, "The bill does not allow this now", "`detail` says what it allows."),
     "STOCK_SHORT": ProblemType(
         409,
         "Not enough stock",
@@ -304,6 +311,10 @@ PROBLEM = Representation(
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
+        "bill_id": IdField(description="With `BILL_EXISTS`: the bill that has the number"),
+        "are_reserved": FlagField(
+            description="With `STOCK_SHORT` for a return, a correction or a transfer: the units are there, but reserved"
+        ),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
         "savings": TextField(
             description="With `TOTAL_CHANGED` for a basket: what promotions have taken off that total", example="3.00"

@@ -19,6 +19,7 @@ from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit import indexes
 from store_manager.maintenance.audit.addresses import AddressCheck
+from store_manager.maintenance.audit.bills import BillCheck
 from store_manager.maintenance.audit.books import BookingCheck, JournalCheck, JournalSumCheck
 from store_manager.maintenance.audit.changes import ChangeCheck
 from store_manager.maintenance.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
@@ -88,6 +89,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         ClosedMoneyCheck(grace),
         InvoiceCheck(grace),
         MissingCreditNoteCheck(grace),
+        BillCheck(grace),
         AddressCheck(grace),
     ]
 
