@@ -69,6 +69,7 @@ from store_manager.models.search import SearchTerm
 from store_manager.models.shop import PromotionList, ShopVersion
 from store_manager.models.staff import Approval, StaffMember
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockOperation
+from store_manager.models.stocktakes import Shelf, ShelfCount, Stocktake, StocktakeListing, StocktakeListingDirectory
 from store_manager.models.suppliers import Supplier, SupplierListing, SupplierMatch
 from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
@@ -164,6 +165,11 @@ MODELS: tuple[type[StoreModel], ...] = (
     SavedQuote,
     QuoteListing,
     QuoteListingDirectory,
+    Stocktake,
+    Shelf,
+    ShelfCount,
+    StocktakeListing,
+    StocktakeListingDirectory,
     Mail,
     MailListing,
     UploadedRecord,
@@ -245,12 +251,17 @@ __all__ = [
     "SalesSum",
     "SavedQuote",
     "SearchTerm",
+    "Shelf",
+    "ShelfCount",
     "Shift",
     "ShopVersion",
     "StaffMember",
     "Stock",
     "StockMovement",
     "StockOperation",
+    "Stocktake",
+    "StocktakeListing",
+    "StocktakeListingDirectory",
     "StoreFact",
     "StoreModel",
     "Supplier",
