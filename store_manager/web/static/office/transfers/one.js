@@ -183,7 +183,11 @@ export function Arrival({ transfer, step, reload }) {
         path,
         body: {
           ...body,
-          items: body.items.map(({ product_id, quantity = 0 }) => ({ product_id, quantity })),
+          items: body.items.map(({ product_id, quantity = 0, already_counted }) => ({
+            product_id,
+            quantity,
+            already_counted,
+          })),
           location: place,
         },
       }).then(announceOrders),
