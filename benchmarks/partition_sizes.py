@@ -121,6 +121,7 @@ BOUNDS = {
     # The tombstones of a million sales took 50 MiB in `million_sales`.
     "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of a best seller's tombstones", 53),
     "stock_ledger": Bound(LEDGER_SPAN, "a span"),
+    "product_digests": Bound(1, "a 64th of the products, with two years of their movements", 8_000_000),
     "valuations": Bound(1, "a product that 30 locations move every day for 20 years", 8_000_000),
     "closed_stock": Bound(PRODUCTS // valuations.BUCKETS, "all products, each at 30 locations", 5_000),
     "closed_stock_sums": Bound(61, "30 locations, and a loss of every product", 20_000),

@@ -40,7 +40,7 @@ from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes import sales_sums as sums
 from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.orders import lifecycle as order_service
-from store_manager.services.reports import sales
+from store_manager.services.reports import best_sellers, sales
 from store_manager.services.reports.sales import DayRange
 
 if TYPE_CHECKING:
@@ -135,7 +135,7 @@ def run(options: argparse.Namespace) -> None:
     table = harness.new_table("report", "p50 ms", "max ms", "CPU ms", "statements")
     all_reports: dict[str, Callable[[], object]] = {
         "sales by day": partial(sales.sum_by_day, days),
-        "best sellers": partial(sales.find_best_sellers, days, limit=20),
+        "best sellers": partial(best_sellers.find, days, limit=20),
         "highest spenders": partial(sales.find_highest_spenders, days, limit=20),
     }
     with closing(connections.connect(options.settings)) as database:

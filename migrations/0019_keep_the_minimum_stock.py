@@ -8,6 +8,5 @@ if TYPE_CHECKING:
     from store_manager.schema.moves import Migrating
 
 
-def migrate(step: Migrating) -> None:
-    """Record the shop's minimum."""
-    step.record_fact("former_minimum_stock", "10")
+def migrate(_step: Migrating) -> None:
+    """Change nothing: a store keeps that minimum unless it was created without needing this migration."""

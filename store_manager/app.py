@@ -30,6 +30,7 @@ from store_manager.controllers.reports import (
     reordering,
     roll_forward,
     sales_reports,
+    sell_through,
     stock_reports,
 )
 from store_manager.controllers.reports import promotions as promotion_report
@@ -83,6 +84,7 @@ NAMESPACES = (
     margins.ns,
     promotion_report.ns,
     stock_reports.ns,
+    sell_through.ns,
     roll_forward.ns,
     journal_files.ns,
     period_books.ns,

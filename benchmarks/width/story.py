@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 DAYS = 366
 OPENS_AT, OPEN_FOR = time(9), timedelta(hours=9)
 NIGHTLY_JOBS = ("recovery", "sales-sums", "journal-sums", "closings")
-LAST_JOBS = (*NIGHTLY_JOBS, "valuations")
+LAST_JOBS = (*NIGHTLY_JOBS, "valuations", "product-digest")
 """Only the last valuation stays, so the story leaves the others out."""
 
 MAX_LINES = 100

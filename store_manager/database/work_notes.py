@@ -37,7 +37,7 @@ NEVER_NOTED = frozenset(
         *("order_listing", "open_order_listing", "user_order_listing", "order_numbers", "order_search_terms"),
         *("order_listing_directory", "open_order_listing_directory", "user_order_listing_directory"),
         *("sales_sums", "large_sales_sums", "location_sums", "journal_sums", "valuations", "closed_stock_sums"),
-        *("leases", "repairs", "backup_chains", "planned_changes"),
+        *("product_digests", "leases", "repairs", "backup_chains", "planned_changes"),
     }
 )
 """These tables only accompany the writes to others, or no backup has them."""

@@ -10,7 +10,7 @@ from store_manager.dao import journal as journal_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import recovery as checkpoint_rows
 from store_manager.dao import webhooks as webhook_rows
-from store_manager.models import LargeSalesSum, LocationSum, SalesSum, Valuation
+from store_manager.models import LargeSalesSum, LocationSum, ProductDigest, SalesSum, Valuation
 from store_manager.models.access_keys import ENROLMENT, LINK
 from store_manager.services.access import callers, keys
 from store_manager.services.catalogue import supplier_names
@@ -41,7 +41,7 @@ def reset_derived_data(database: Database, latest: datetime) -> None:
     checkpoint_rows.move_back_to(position)
     for row in webhook_rows.list_all():
         webhook_rows.change(row, position=position, has_gap=True, **webhooks.HEALTHY)
-    for model in (LocationSum, LargeSalesSum, SalesSum, Valuation):
+    for model in (LocationSum, LargeSalesSum, SalesSum, Valuation, ProductDigest):
         database.raw.execute(f"TRUNCATE {model.table_name().format(keyspace=database.keyspace)}")
     journal_rows.forget_sums(FIRST_TIME, latest)
     supplier_names.read_again()

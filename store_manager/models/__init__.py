@@ -52,6 +52,7 @@ from store_manager.models.orders import (
 )
 from store_manager.models.photos import ProductPhoto
 from store_manager.models.plain_deliveries import DeliveryCorrection, PlainDelivery
+from store_manager.models.product_digests import ProductDigest
 from store_manager.models.products import (
     FacetListing,
     FacetListingDirectory,
@@ -95,6 +96,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     ProductPhoto,
     FormerCost,
     Valuation,
+    ProductDigest,
     Claim,
     Stock,
     StockOperation,
@@ -237,6 +239,7 @@ __all__ = [
     "PointsBalance",
     "Posting",
     "Product",
+    "ProductDigest",
     "ProductListing",
     "ProductListingDirectory",
     "ProductLookup",

@@ -69,7 +69,7 @@ def follow_a_week_into_the_reports(page, buyer):
 
 
 def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, branch, monkeypatch):
-    tea = site.product(price="10.00", cost="4.00")
+    tea = site.product(price="10.00", cost="4.00", low_stock_at=10)
     site.put(f"/stocks/{tea['product_id']}?location={branch}", {"quantity": 17})
     buyer = site.post("/users", {"name": f"Ines {branch}", "email": f"{branch}@example.ca"})
 

@@ -17,8 +17,8 @@ def scan(page, *codes):
 
 def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     half, tenth = site.product(quantity=2, low_stock_at=4), site.product(quantity=5, low_stock_at=50)
-    sold_out, enough = site.product(quantity=0), site.product(quantity=4, low_stock_at=4)
-    site.product(quantity=None)
+    sold_out, enough = site.product(quantity=0, low_stock_at=1), site.product(quantity=4, low_stock_at=4)
+    site.product(quantity=None, low_stock_at=1)
     page.open("/office#/stock")
     page.see("products are running low", "never counted")
     page.check("stock-low")
@@ -34,7 +34,7 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
 
 
 def test_a_long_list_of_low_stock_shows_its_first_pages_while_the_others_are_read(page, site, monkeypatch):
-    sold_out, second, newest = site.product(quantity=0), site.product(quantity=2), site.product(quantity=3)
+    sold_out, second, newest = (site.product(quantity=units, low_stock_at=10) for units in (0, 2, 3))
     find_low, pages, may_go_on = stock_lists.find_low, [], threading.Event()
 
     def find_slowly(**query):

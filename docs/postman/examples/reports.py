@@ -20,6 +20,7 @@ REPORTS = (
     Example("report_promotions"),
     Example("report_stock_value"),
     Example("report_inventory", query={"limit": "2"}),
+    Example("report_sell_through", query={"by": "category", "limit": "2"}),
     Example("report_unsold", query={"days": "90", "limit": "2"}),
     Example("report_write_offs", query={"product_id": TEA}),
     Example("report_roll_forward"),

@@ -5,7 +5,16 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.dao.table_copies import StockCopier, TableCopier
-from store_manager.models import MODELS, BackupChain, ClosedStockSum, Lease, PlannedChange, Repair, Valuation
+from store_manager.models import (
+    MODELS,
+    BackupChain,
+    ClosedStockSum,
+    Lease,
+    PlannedChange,
+    ProductDigest,
+    Repair,
+    Valuation,
+)
 from store_manager.schema.own_tables import SchemaMigration
 from store_manager.schema.packaged import PACKAGED, RETIRED_TABLES
 from store_manager.schema.tables import declared_tables
@@ -24,7 +33,7 @@ MAINTENANCE = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrat
 CLOSED = ("closed_stock", "closed_money")
 """The figures of closings. They count only with their row of `month_closings`, and never change afterwards."""
 
-LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange, Valuation, ClosedStockSum)
+LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange, Valuation, ClosedStockSum, ProductDigest)
 """These describe the cluster, its servers and their running calls, or are made again from the restored stocks."""
 
 NEW_MIGRATIONS = frozenset(PACKAGED[PACKAGED.index(upgrades.MIGRATION) :])

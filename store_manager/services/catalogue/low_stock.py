@@ -90,9 +90,9 @@ def scope_of(name: str, location: str) -> str:
 
 def belongs(product: Product, name: str, available: int | None) -> bool:
     """Tell whether a product with this many available units belongs in a list; None is a branch without its stock."""
-    return (
-        available is not None and available < (STEPS.get(name) or minimums.of_product(product)) and _has_stock(product)
-    )
+    if available is None or not _has_stock(product):
+        return False
+    return available < (STEPS.get(name) or minimums.of_product(product))
 
 
 def _has_stock(product: Product) -> bool:

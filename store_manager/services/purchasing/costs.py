@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+from decimal import Decimal
 from functools import cached_property
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
@@ -12,9 +13,8 @@ from store_manager.services.purchasing import queries
 from store_manager.services.valuation import shown_values
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
     from datetime import datetime
-    from decimal import Decimal
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
@@ -29,8 +29,10 @@ _COST_PLACES = 4
 class UsualCosts:
     """The costs of one supplier's goods. It reads the supplier's orders at most once, also for several threads."""
 
-    def __init__(self, supplier: Supplier | None) -> None:
+    def __init__(self, supplier: Supplier | None, last_paid: Mapping[str, str | None] | None = None) -> None:
         self._supplier = supplier
+        self._last_paid = last_paid or {}
+        """What is known of `find_last_paid`, by the 32 digits of a product's id."""
         self._reading = threading.Lock()
 
     def is_own(self, product: Product) -> bool:
@@ -43,15 +45,18 @@ class UsualCosts:
         """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the average cost."""
         cost: Decimal | None = product.purchase_cost if self.is_own(product) else None
         if cost is None:
-            cost = self._find_last_paid(product)
+            cost = self.find_last_paid(product)
         if cost is None:
             cost = product.cost
         if cost is None:
             cost = shown_values.find_costs([product.product_id])[product.product_id].per(product.price_per) or None
         return cost
 
-    def _find_last_paid(self, product: Product) -> Decimal | None:
+    def find_last_paid(self, product: Product) -> Decimal | None:
         """Return the unit cost of the product's latest arrival from this supplier."""
+        if product.product_id.hex in self._last_paid:
+            known = self._last_paid[product.product_id.hex]
+            return None if known is None else Decimal(known)
         with self._reading:
             orders = self._orders
         prices = [price for order in orders for price in _list_paid_prices(order, product)]

@@ -53,9 +53,9 @@ def compare(days: DayRange, by: str) -> list[TwoYears]:
     """Return both years by one of `margins.GROUPS`: periods in their order, others with the highest revenue first."""
     costs = CostOfSales()
     with long_reports.step(0, 0.5):
-        earlier = margins.group_margins(days_before(days), by, costs)
+        earlier = margins.group_margins(days_before(days), by, costs).groups
     with long_reports.step(0.5, 1):
-        later = margins.group_margins(days, by, costs)
+        later = margins.group_margins(days, by, costs).groups
     groups = {
         key: TwoYears(one.name, one.sku, one.revenue, one.margin, assumed_revenue=one.assumed_revenue)
         for key, one in later.items()

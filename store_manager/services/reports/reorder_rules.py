@@ -18,6 +18,11 @@ def levels_from_sales(sold: int, days: int, *, lead_days: int, safety_days: int,
     return Levels(_divide_up(sold * waiting_days, days), _divide_up(sold * (waiting_days + cover_days), days))
 
 
+def raise_to_minimum(levels: Levels, minimum: int) -> Levels:
+    """Return the levels at which a stock is also filled up once it is below a minimum."""
+    return Levels(max(levels.point, minimum - 1), max(levels.target, minimum))
+
+
 def count_packs(levels: Levels, available: int, incoming: int, pack_size: int) -> int:
     """Return how many whole packs to order; 0 while the stock is above the point."""
     units = available + incoming

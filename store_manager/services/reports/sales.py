@@ -64,18 +64,6 @@ class DaySales:
 
 
 @dataclass(frozen=True)
-class BestSeller:
-    """A product with the units sold and the revenue; `sku` and `name` are those of its latest order."""
-
-    product_id: UUID
-    sku: str
-    name: str
-    quantity: int
-    revenue: Decimal
-    unit: str | None = None
-
-
-@dataclass(frozen=True)
 class Spender:
     """A user with the number and the total of the orders; `name` is None once the user is deleted."""
 
@@ -100,22 +88,6 @@ def sum_by_day(days: DayRange, *, paid: bool = True) -> list[DaySales]:
             of_day = found[day] = Sold(0, 0, 0)
         of_day.add(sold)
     return [DaySales(day, sold.orders, sold.units, to_money(sold.revenue)) for day, sold in found.items()]
-
-
-def find_best_sellers(days: DayRange, *, limit: int) -> list[BestSeller]:
-    """Return the products with the most units sold. A weighed or measured product ranks by its number of orders."""
-    totals = sum_sales(Dimension.PRODUCT, days)
-
-    def rank(key: str) -> tuple[int, list[str]]:
-        sold = totals[key]
-        _sku, _name, *unit = sold.label
-        return -(sold.orders if unit else sold.units), sold.label
-
-    found = []
-    for key in nsmallest(limit, totals, key=rank):
-        sku, name, *unit = totals[key].label
-        found.append(BestSeller(UUID(key), sku, name, totals[key].units, to_money(totals[key].revenue), *unit))
-    return found
 
 
 def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:

@@ -27,10 +27,11 @@ if TYPE_CHECKING:
     from store_manager.services.shop.former_names import Renaming
     from store_manager.services.shop.values import Shop
 
-FORMER_DEFAULT = "former_minimum_stock"
-"""The metadata entry with the minimum that earlier releases gave every product. Only their stores have it."""
+FORMER_MINIMUM = 10
+MIGRATION = "0019_keep_the_minimum_stock"
+"""A store that is older than this migration has given every product that minimum."""
 
-_former_default = StoreCache[int | None](lambda: None)
+_usual = StoreCache[int | None](lambda: None)
 
 
 def of_product(product: Product) -> int:
@@ -54,10 +55,10 @@ def of_shop(settings: Shop) -> int:
     """Return the shop's minimum. Until the owner sets it, a store of an earlier release keeps the one that it had."""
     if settings.minimum_stock is not None:
         return settings.minimum_stock
-    if (former := _former_default.value) is None:
+    if (usual := _usual.value) is None:
         with context.statements(stats=None):  # the read serves the process, so it is no cost of this request
-            former = _former_default.value = int(metadata_rows.find(FORMER_DEFAULT) or 0)
-    return former
+            usual = _usual.value = 0 if metadata_rows.was_created_after(MIGRATION) else FORMER_MINIMUM
+    return usual
 
 
 def follow(settings: Shop, renaming: Renaming) -> Shop:

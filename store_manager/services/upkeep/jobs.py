@@ -20,6 +20,7 @@ from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.orders import address_expiry
 from store_manager.services.recovery import recovery
+from store_manager.services.reports import product_digests
 from store_manager.services.shop import shop
 from store_manager.services.system import alarms, disks, upgrades
 from store_manager.services.upkeep import alarm_mails, automatic_closings, currency_changes
@@ -58,6 +59,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
     valuing = valuations.BackgroundValuations()
     watch_s = alarm_mails.INTERVAL_S if settings.store_address else 0
     closing_s = automatic_closings.INTERVAL_S if interval_s else 0
+    digest_s = product_digests.INTERVAL_S if interval_s else 0
     filling_s = low_stock_filling.INTERVAL_S if interval_s else 0
     return [
         Job("webhooks", sending.start_passes, deliveries.PASS_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
@@ -75,6 +77,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         ),
         Job("renamings", renamings.catch_up, renamings.INTERVAL_S, "renaming_put_off", "renaming_put_off"),
         Job("minimums", low_stock_filling.catch_up, filling_s, "lists_put_off", "lists_failed"),
+        Job("product-digest", product_digests.catch_up, digest_s, "lists_put_off", "lists_failed"),
         Job("addresses", address_expiry.run_daily_pass, address_expiry.INTERVAL_S, "expiry_put_off", "expiry_failed"),
         Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),

@@ -43,7 +43,7 @@ def found(api, query):
 
 
 def is_low(api, product):
-    return product["sku"] in [line["sku"] for line in api.call("GET", "/stocks/reports/low-stock")["stocks"]]
+    return product["sku"] in [line["sku"] for line in api.call("GET", "/stocks/reports/low-stock?below=10")["stocks"]]
 
 
 def in_hours(hours):

@@ -25,7 +25,7 @@ from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
-from store_manager.services.reports import sales
+from store_manager.services.reports import best_sellers, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -188,7 +188,7 @@ def test_reports_take_off_what_came_back(travel) -> None:
     fulfilments.return_items(order_id, [ReturnedItem(mouse.product_id, 1)], refund=Decimal("9.97"))
     fulfilments.return_items(whole, [ReturnedItem(keys.product_id, 2)])
     assert [(one.orders, one.quantity, one.revenue) for one in sales.sum_by_day(day)] == [(1, 3, Decimal("90.00"))]
-    sold = {one.product_id: (one.quantity, one.revenue) for one in sales.find_best_sellers(day, limit=9)}
+    sold = {one.product_id: (one.quantity, one.revenue) for one in best_sellers.find(day, limit=9)}
     assert sold == {mouse.product_id: (2, Decimal("80.00")), keys.product_id: (1, Decimal("10.00"))}
 
 

@@ -43,7 +43,7 @@ from store_manager.services.orders.items import change as change_items
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.privacy import erasures
-from store_manager.services.reports import sales
+from store_manager.services.reports import best_sellers, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -483,7 +483,7 @@ def test_reports_sum_what_was_sold_and_leave_out_what_was_cancelled(today) -> No
     lifecycle.fulfil(paid.head.order_id)
     lifecycle.cancel(place(user.user_id, (product.product_id, 5)).head.order_id)
     days = DayRange(today, today, UTC)
-    best = sales.find_best_sellers(days, limit=100)
+    best = best_sellers.find(days, limit=100)
     assert [one.quantity for one in best if one.product_id == product.product_id] == [20]
     spenders = sales.find_highest_spenders(days, limit=100)
     [mine] = [one for one in spenders if one.user_id == user.user_id]

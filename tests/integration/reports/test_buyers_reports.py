@@ -14,7 +14,7 @@ import pytest
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.database.context import deadline
 from store_manager.errors import ReportNotReady
-from store_manager.services.reports import sales
+from store_manager.services.reports import best_sellers, sales
 from store_manager.services.requests import long_reports, throttling
 from store_manager.services.shop import locations
 from tests.support.shop.locations import NORTH, limit_caller
@@ -116,9 +116,7 @@ def test_a_long_report_tells_its_progress_and_goes_on_after_its_request(office, 
 
     def ask(seconds):
         with deadline(seconds):
-            return sales.find_best_sellers(
-                sales.DayRange(date(2012, 1, 1), date(2012, 12, 31), ZoneInfo("UTC")), limit=1
-            )
+            return best_sellers.find(sales.DayRange(date(2012, 1, 1), date(2012, 12, 31), ZoneInfo("UTC")), limit=1)
 
     monkeypatch.setattr(sum_rows, "find_orders", reads := Mock(side_effect=find_slowly))
     with pytest.raises(ReportNotReady):

@@ -104,7 +104,7 @@ def test_pages_share_their_sales_and_a_first_page_reads_them_again(office, suppl
         assert readings.call_count == number
 
 
-def test_only_the_stocks_of_products_that_may_be_needed_are_read(office, supplier, monkeypatch):
+def test_a_page_reads_only_the_stocks_of_products_that_may_be_needed(office, supplier, monkeypatch):
     idle, at_point, short = product(supplier, 3, levels=None), product(supplier, 10), product(supplier, 0, levels=None)
     with at(datetime.fromisoformat("2020-01-01T12:00")):  # so long ago that it is no demand
         office.post("/orders", {"items": [{"product_id": short, "quantity": 2}], "allow_short": True})

@@ -32,7 +32,7 @@ from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
-from store_manager.services.reports import accounting, sales
+from store_manager.services.reports import accounting, best_sellers, sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
@@ -73,7 +73,7 @@ def whole(year: int, timezone: Any = UTC) -> DayRange:
 
 
 def units_of(days: DayRange) -> dict[UUID, int]:
-    return {one.product_id: one.quantity for one in sales.find_best_sellers(days, limit=100)}
+    return {one.product_id: one.quantity for one in best_sellers.find(days, limit=100)}
 
 
 def test_reports_sum_what_was_sold_over_any_range(year: int) -> None:
@@ -83,7 +83,7 @@ def test_reports_sum_what_was_sold_over_any_range(year: int) -> None:
     sell(datetime(year, 2, 1), joe.user_id, (mouse.product_id, 1), (keys.product_id, 7))
     sell(datetime(year, 12, 31, 12), jane.user_id, (keys.product_id, 1))
     for _ in range(2):  # first the sums are made, then they are read
-        best = sales.find_best_sellers(whole(year), limit=9)
+        best = best_sellers.find(whole(year), limit=9)
         assert [(one.name, one.quantity, one.revenue) for one in best] == [
             ("Keys", 8, Decimal(40)),
             ("Mouse", 4, Decimal("119.96")),

@@ -17,6 +17,7 @@ from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
+from store_manager.services.shop import minimums
 from store_manager.services.stock import balances, reservations, stock_lists
 from store_manager.utils import parallel
 from tests.support.database.statements import counted
@@ -30,6 +31,11 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
 
 pytestmark = pytest.mark.usefixtures("database")
+
+
+@pytest.fixture(autouse=True)
+def _minimum_of_ten(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(minimums, "of_shop", lambda _: 10)
 
 
 @pytest.fixture(autouse=True)

@@ -33,7 +33,7 @@ def audit(item, location="main"):
 
 @pytest.mark.usefixtures("chain")
 def test_each_location_has_its_own_units(api, monkeypatch):
-    item = new_item(on_hand=None)
+    item = new_item(on_hand=None, low_stock_at=10)
     key, url = item["product_id"], f"/stocks/{item['product_id']}"
     monkeypatch.setattr(low_stock, "remove_after_rise", lambda _, at, *__: at == "north" or pytest.fail("main rose"))
     first = api.send("PUT", f"{url}?location=North", quantity=0)

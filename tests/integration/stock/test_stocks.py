@@ -324,7 +324,7 @@ def test_stocks_and_reports_show_what_is_on_sale() -> None:
 
 
 def test_a_product_that_was_never_counted_is_low_and_says_so() -> None:
-    product = shops.new_product()
+    product = shops.new_product(low_stock_at=1)
     for found in (stock_lists.find_low(below=None, limit=1, cursor=None), stock_lists.overview(limit=1, cursor=None)):
         [line] = found.items
         assert (line.product.product_id, line.stock.available, line.counted) == (product.product_id, 0, False)
@@ -342,8 +342,8 @@ def test_a_stock_is_low_by_the_minimum_of_its_product() -> None:
     few, enough = shops.new_product(20, low_stock_at=21), shops.new_product(5, low_stock_at=5)
     usual = shops.new_product(9)
     low = {line.product.product_id for line in stock_lists.find_low(below=None, limit=100, cursor=None).items}
-    assert {few.product_id, usual.product_id} <= low
-    assert enough.product_id not in low
+    assert few.product_id in low
+    assert not {enough.product_id, usual.product_id} & low
     low = {line.product.product_id for line in stock_lists.find_low(below=6, limit=100, cursor=None).items}
     assert enough.product_id in low
     assert not {few.product_id, usual.product_id} & low

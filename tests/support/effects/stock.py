@@ -45,5 +45,6 @@ def report_stocks(shop):
 
 @case("report_low_stock")
 def report_low_stock(shop):
-    with_two_stocks(shop).product(2000)
+    for units in (1, 2, 2000):
+        shop.product(units, low_stock_at=10)
     return shop.pages("/stocks/reports/low-stock", {"?below": 5000, "?counted": "false"})

@@ -28,8 +28,8 @@ from store_manager.services.orders.placing import Item
 from store_manager.services.privacy import erasures
 from store_manager.services.purchasing import settling, transfers
 from store_manager.services.recovery import recovery
-from store_manager.services.reports import month_closings
-from store_manager.services.reports.sales import DayRange, find_best_sellers
+from store_manager.services.reports import best_sellers, month_closings
+from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import consignment_moves, reservations
 from store_manager.services.unique_values import claims
 from tests.support.crashes import crash_in
@@ -244,7 +244,7 @@ def faults_of_stored_sums(database, settings, travel):
     plant, api = planter(database, settings), TillClient(create_app(settings, database))
     with travel.to(noon := datetime(2020, 2, 3, 12)):  # noqa: DTZ001 - the store's times are naive
         order_id = UUID(api.sell(*api.items())["order_id"])
-    find_best_sellers(DayRange(noon.date(), noon.date(), UTC), limit=9)  # a report stores its sums
+    best_sellers.find(DayRange(noon.date(), noon.date(), UTC), limit=9)  # a report stores its sums
     api.get(f"/orders/reports/takings?day={noon.date()}")
     plant("UPDATE @orders SET quantity = 2, total = 20.74 WHERE order_id = %s AND line = 0", order_id)
     with patch.object(journal, "note_change"):

@@ -18,7 +18,7 @@ from store_manager.database.stats import StatementResult
 from store_manager.errors import OrderNotFound, ProductNotFound, StockNotFound
 from store_manager.services.catalogue import products
 from store_manager.services.orders import lifecycle
-from store_manager.services.reports import sales
+from store_manager.services.reports import best_sellers
 from store_manager.services.stock import stock_lists
 from store_manager.settings import Settings
 
@@ -53,7 +53,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> Asked:
     for service, error in ((products, ProductNotFound), (stock_lists, StockNotFound), (lifecycle, OrderNotFound)):
         monkeypatch.setattr(service, "get", asked.find(error))
     monkeypatch.setattr(stock_lists, "overview", asked.find(StockNotFound))
-    monkeypatch.setattr(sales, "find_best_sellers", asked.find(StockNotFound), raising=False)
+    monkeypatch.setattr(best_sellers, "find", asked.find(StockNotFound), raising=False)
     return asked
 
 

@@ -24,7 +24,7 @@ from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.privacy import erasures
-from store_manager.services.reports import sales
+from store_manager.services.reports import best_sellers, sales
 from store_manager.services.reports.sales import Spender
 from store_manager.services.requests.idempotency_keys import derive_id
 from store_manager.services.requests.optimistic_locking import EXISTING
@@ -274,7 +274,7 @@ def test_a_report_covers_the_last_thirty_days_unless_it_is_told_otherwise(
 
 
 def test_a_report_on_the_first_days_of_the_calendar_does_not_fail(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    find = serve(monkeypatch, sales, "find_best_sellers", [])
+    find = serve(monkeypatch, best_sellers, "find", [])
 
     assert client.get("/orders/reports/best-sellers?to=0001-01-02").status_code == 200
     assert find.call_args.args[0].start == date.min

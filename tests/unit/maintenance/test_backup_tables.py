@@ -12,6 +12,7 @@ def test_a_backup_leaves_out_only_the_tables_that_describe_the_cluster_and_the_v
         "repairs",
         "backup_chains",
         "valuations",
+        "product_digests",
         "closed_stock_sums",
     }
 

@@ -20,12 +20,19 @@ from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.models.stocks import StockPlace
 from store_manager.services.catalogue import low_stock
+from store_manager.services.shop import shop
+from store_manager.services.shop.values import Shop
 from store_manager.services.stock import stock_lists
 from store_manager.utils import parallel
 from tests.support.database.statements import counted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+
+
+@pytest.fixture(autouse=True)
+def _minimum_of_ten(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(shop, "current", lambda: Shop(minimum_stock=10))
 
 
 def make_product(number: int, state: str) -> Product:

@@ -9,8 +9,8 @@ import { useListState } from "../../ui/list/address.js";
 import { Chip, LocationChip } from "../../ui/list/chips.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { useLocation } from "../../ui/locations.js";
-import { Action, Empty } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { Action, Empty, Notice } from "../../ui/notice.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
@@ -26,6 +26,7 @@ import { linesTotal, packsCell, showCost } from "./one.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"ReorderSuggestion"> & import("../goods/units.js").Measured} Suggestion */
+/** @typedef {{ suggestions: Suggestion[], next: string | null }} Page */
 /** @typedef {{ location: string, days: number }} Basis */
 
 const t = texts("purchases");
@@ -39,12 +40,19 @@ export function Suggestions({ back }) {
   const state = useListState({ days: ["30", ...PERIODS.map(String)] });
   const days = Number(state.values.days);
   const load = useLoad(async () => {
-    const [groups, drafts] = await Promise.all([
-      readGroups({ location, days }),
+    const [page, drafts] = await Promise.all([
+      readPage({ location, days }, null),
       call("GET", "/purchase-orders", { query: { location, status: "DRAFT", limit: 100 } }),
     ]);
-    return { groups, drafts: drafts.purchase_orders };
+    return { ...page, drafts: drafts.purchase_orders };
   }, [location, days]);
+  // The first page is shown while the others are read.
+  useEffect(() => {
+    const first = load.data;
+    if (first?.next) {
+      load.run(async () => ({ ...first, ...(await readRest({ location, days }, first)) }));
+    }
+  }, [load.data]);
   const chips = h(
     "div",
     { class: "list-chips" },
@@ -57,43 +65,53 @@ export function Suggestions({ back }) {
   );
   return [
     h(Heading, { title: t("suggestions"), back }, chips),
-    loaded(load, ({ groups, drafts }) =>
-      groups.length === 0
+    load.data?.next && !load.error && h(Notice, null, t("suggestions_in_part")),
+    loaded(load, ({ suggestions, next, drafts }) =>
+      suggestions.length === 0 && !next
         ? h(
             Empty,
             { title: t("nothing_to_order"), text: t("nothing_to_order_text") },
             h("a", { href: href("stock") }, t("see_low")),
           )
-        : groups.map(([key, rows]) =>
+        : groupBySupplier(suggestions).map(([key, rows]) =>
             h(Group, {
               key,
               rows,
               basis: { location, days },
               drafts: drafts.filter((draft) => draft.supplier_id === key),
+              isComplete: !next,
               reload: load.reload,
               pictured,
             }),
           ),
     ),
-    load.data && explainDays(load.data.groups.flatMap(([, rows]) => rows)),
+    load.data && explainDays(load.data.suggestions),
   ];
 }
 
-/** Return all suggestions by supplier. Those that can be ordered come first. @param {Basis} basis */
-async function readGroups(basis) {
+/** @param {Basis} basis @param {string | null} cursor */
+const readPage = async (basis, cursor) =>
+  /** @type {Page} */ (await call("GET", "/reorder-suggestions", { query: { ...basis, cursor, limit: 100 } }));
+
+/** Return the suggestions of a page, with those of all later ones. @param {Basis} basis @param {Page} first @returns {Promise<Page>} */
+async function readRest(basis, first) {
+  const suggestions = [...first.suggestions];
+  for (let { next } = first; next;) {
+    const page = await readPage(basis, next);
+    suggestions.push(...page.suggestions);
+    next = page.next;
+  }
+  return { suggestions, next: null };
+}
+
+/** Those that can be ordered come first. @param {Suggestion[]} suggestions */
+function groupBySupplier(suggestions) {
   /** @type {Map<string, Suggestion[]>} */
   const groups = new Map();
-  /** @type {string | null} */
-  let cursor = null;
-  do {
-    /** @type {Schema<"ReorderSuggestionPage">} */
-    const page = await call("GET", "/reorder-suggestions", { query: { ...basis, cursor, limit: 100 } });
-    for (const one of /** @type {Suggestion[]} */ (page.suggestions)) {
-      const key = one.supplier_id ?? one.supplier?.toLowerCase() ?? "";
-      groups.set(key, [...(groups.get(key) ?? []), one]);
-    }
-    cursor = page.next;
-  } while (cursor);
+  for (const one of suggestions) {
+    const key = one.supplier_id ?? one.supplier?.toLowerCase() ?? "";
+    groups.set(key, [...(groups.get(key) ?? []), one]);
+  }
   const sortKey = (/** @type {Suggestion} */ one) =>
     `${one.supplier_id ? "a" : one.supplier ? "b" : "c"} ${one.supplier}`;
   return [...groups].sort(([, [a]], [, [b]]) => sortKey(a).localeCompare(sortKey(b), language));
@@ -124,7 +142,7 @@ function describeUnits(row) {
 
 /** @param {Suggestion} row */
 const describeLevels = (row) =>
-  t(row.reason === "SALES" ? "levels_from_sales" : "levels", {
+  t(row.reason === "LEVELS" ? "levels" : `levels_from_${row.reason.toLowerCase()}`, {
     point: showUnits(Number(row.point), row),
     target: showUnits(Number(row.target), row),
   });
@@ -152,8 +170,8 @@ function totalOf(rows) {
   return money(toDecimal(sum(amounts), places));
 }
 
-/** @param {{ rows: Suggestion[], basis: Basis, drafts: Schema<"PurchaseOrder">[], reload: () => Promise<void>, pictured: ReturnType<typeof usePictured> }} props */
-function Group({ rows, basis, drafts, reload, pictured }) {
+/** @param {{ rows: Suggestion[], basis: Basis, drafts: Schema<"PurchaseOrder">[], isComplete: boolean, reload: () => Promise<void>, pictured: ReturnType<typeof usePictured> }} props */
+function Group({ rows, basis, drafts, isComplete, reload, pictured }) {
   const { supplier, supplier_id } = rows[0];
   /** What the person has ticked or unticked. */
   const [ticks, setTicks] = useState(/** @type {Record<string, boolean>} */ ({}));
@@ -202,7 +220,9 @@ function Group({ rows, basis, drafts, reload, pictured }) {
     drafted.has(row.product_id) && h("span", { class: "mark" }, t("is_drafted")),
   ];
   const button =
-    mayDraft && h(Action, { run: createDraft, "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
+    mayDraft &&
+    isComplete &&
+    h(Action, { run: createDraft, "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
   const note = supplier_id
     ? drafts.length > 0 &&
       drafts.map(({ purchase_order_id, number }) => [

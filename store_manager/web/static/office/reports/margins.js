@@ -6,7 +6,18 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { card } from "./cards.js";
 import { changeColumn, keyFigures, percent } from "./figures.js";
-import { cutNote, footnote, MAX_ROWS, moneyColumn, rankedColumn, total, totalFigure, useReport } from "./parts.js";
+import { groupLink } from "./groups.js";
+import {
+  cutNote,
+  emptyPeriod,
+  footnote,
+  MAX_ROWS,
+  moneyColumn,
+  rankedColumn,
+  total,
+  totalFigure,
+  useCompared,
+} from "./parts.js";
 import { contrastWith, daysOfMonth } from "./periods.js";
 import { dayPlot } from "./plots.js";
 import { explainMargin } from "./sales-figures.js";
@@ -14,19 +25,22 @@ import { explainMargin } from "./sales-figures.js";
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
 /** @import { Range } from "./periods.js" */
-/** @typedef {"product" | "category" | "supplier" | "day" | "month"} Grouping */
+/** @typedef {"product" | "style" | "size" | "brand" | "tag" | "category" | "supplier" | "day" | "month"} Grouping */
 /** @typedef {Schema<"Margin">} Margin */
 
 const t = texts("reports");
 
+/** @param {Days} days @param {Grouping} by @param {ReportProps["selection"]} [selection] */
+const readReport = (days, by, selection) =>
+  call("GET", "/orders/reports/margins", { query: { ...days, ...selection, by } });
+
 /** @param {Days} days @param {Grouping} by */
-export const readMargins = async (days, by) =>
-  (await call("GET", "/orders/reports/margins", { query: { ...days, by } })).margins;
+export const readMargins = async (days, by) => (await readReport(days, by)).margins;
 
 /** A month of which the period has only a part is named by its days. @param {Grouping} by @param {string | null} name @param {Range} days */
 export function groupName(by, name, days) {
   if (!name) {
-    return t(by === "supplier" ? "no_supplier" : "no_category");
+    return t(`no_${by}`);
   }
   if (by === "month") {
     const part = daysOfMonth(name, days);
@@ -38,7 +52,9 @@ export function groupName(by, name, days) {
 /** Say which sales follow today's product. @param {Grouping} by @param {string} assumed Their revenue. */
 export const groupingNote = (by, assumed) => [
   by === "supplier" && footnote(t("about_suppliers")),
-  Number(assumed) !== 0 && footnote(t(`assumed_${by}`, { amount: money(assumed) })),
+  Number(assumed) !== 0 &&
+    footnote(by === "supplier" ? t("assumed_supplier", { amount: money(assumed) }) : t("assumed_group")),
+  by === "tag" && footnote(t("tags_overlap")),
 ];
 
 /** @param {Margin[]} rows */
@@ -68,14 +84,18 @@ export function Margins(props) {
   const by = /** @type {Grouping} */ (props.option);
   const isOverTime = by === "day" || by === "month";
   /** @param {Margin} row */
-  const nameOf = ({ name }) => groupName(by, name, props.days);
+  const nameOf = (row) => (isOverTime ? groupName(by, row.name, props.days) : groupLink(props, row));
   /** @param {Margin} row */
   const marginOf = (row) => row.margin;
-  /** @param {Margin[]} rows @param {Margin[]} [before] */
-  function show(rows, before) {
-    const sums = sumMargins(rows);
-    const sumsBefore = before?.length ? sumMargins(before) : undefined;
-    const writtenOff = totalFigure("written_off", rows, before, (row) => row.written_off);
+  /** @param {Schema<"Margins">} report @param {Schema<"Margins">} [earlier] */
+  function show({ margins: rows, totals }, earlier) {
+    if (rows.length === 0) {
+      return emptyPeriod();
+    }
+    const before = earlier?.margins;
+    const sums = sumMargins(totals);
+    const sumsBefore = earlier && before?.length ? sumMargins(earlier.totals) : undefined;
+    const writtenOff = totalFigure("written_off", totals, earlier?.totals, (row) => row.written_off);
     const isFirstPeriod = before?.length === 0;
     const hasWriteOffs = Number(writtenOff.value) > 0;
     // As with the whole, a margin that leaves out some sales is not compared.
@@ -84,7 +104,7 @@ export function Margins(props) {
     return [
       keyFigures(
         [
-          totalFigure("revenue", rows, before, (row) => row.revenue),
+          totalFigure("revenue", totals, earlier?.totals, (row) => row.revenue),
           {
             name: "margin",
             value: sums.margin,
@@ -112,18 +132,15 @@ export function Margins(props) {
             cell: (row) => percent(row.percent),
           },
           !isOverTime && changeColumn(props.earlier, before, keyOf, marginOf, true),
-          by === "supplier" && moneyColumn("purchases", (row) => row.purchases ?? "0"),
+          totals[0].purchases !== null && moneyColumn("purchases", (row) => row.purchases ?? "0"),
           hasWriteOffs && moneyColumn("written_off", (row) => row.written_off, true),
         ],
       }),
       rows.length > MAX_ROWS && cutNote(MAX_ROWS),
       isFirstPeriod && footnote(t("nothing_earlier")),
       sums.uncosted !== 0 && footnote(t("uncosted", { amount: money(sums.uncosted) })),
-      groupingNote(
-        by,
-        total(rows, (row) => row.assumed_revenue),
-      ),
+      groupingNote(by, totals[0].assumed_revenue),
     ];
   }
-  return useReport(props, (days) => readMargins(days, by), show);
+  return useCompared(props, (days) => readReport(days, by, props.selection), show);
 }

@@ -27,6 +27,7 @@ const ENTRIES = [
   { name: "margins", group: "sales", needs: ["report_margins"] },
   { name: "last-year", group: "sales", needs: ["report_last_year"] },
   { name: "promotions", group: "sales", needs: ["report_promotions"] },
+  { name: "sell-through", group: "stock", needs: ["report_sell_through"] },
   { name: "stock-value", group: "stock", needs: ["report_stock_value", "report_margins"] },
   { name: "inventory", group: "stock", needs: ["report_inventory"] },
   { name: "roll-forward", group: "stock", needs: ["report_roll_forward", "report_margins"] },

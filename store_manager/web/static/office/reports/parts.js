@@ -16,7 +16,7 @@ import { provisionalNotice } from "./provisional.js";
 /** @typedef {{ day?: string, at?: string, location?: string }} Moment Without `day` and `at`, it is now. */
 /** @typedef {{ days: Days, earlier?: Earlier }} Span The days of a report, and those with which they are compared. */
 /**
- * @typedef {Span & { moment: Moment, option: string, selection: Record<string, string>, include?: "stock" }} ReportProps
+ * @typedef {Span & { moment: Moment, option: string, selection: Record<string, string>, sort?: string, include?: "stock" }} ReportProps
  * `option` is the report's own choice, such as its grouping. `selection` limits its products. `include` is for the journal.
  * A report is drawn anew for each choice, so these never change.
  */

@@ -10,7 +10,8 @@ import { texts } from "../../ui/texts.js";
 import { AVERAGE } from "./breakdowns.js";
 import { card } from "./cards.js";
 import { changeColumn } from "./figures.js";
-import { countColumn, cutNote, moneyColumn, rankedColumn, useReport } from "./parts.js";
+import { groupLink } from "./groups.js";
+import { countColumn, cutNote, footnote, moneyColumn, rankedColumn, useReport } from "./parts.js";
 import { salesFigures, salesPlot, useSales } from "./sales-figures.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -45,12 +46,12 @@ export function SalesByDay(props) {
   });
 }
 
-/** @param {Days} days */
-export const readBestSellers = async (days, limit = MAX_RANKED) =>
-  (await call("GET", "/orders/reports/best-sellers", { query: { ...days, limit } })).best_sellers;
+/** @param {Days} days @param {object} [grouping] The parameter `by`, and the filters. */
+export const readBestSellers = async (days, limit = MAX_RANKED, grouping = {}) =>
+  (await call("GET", "/orders/reports/best-sellers", { query: { ...days, ...grouping, limit } })).best_sellers;
 
 /** @param {Schema<"BestSeller">} row */
-export const productLink = (row) => h("a", { href: href("products", row.product_id) }, row.name);
+export const productLink = (row) => h("a", { href: href("products", String(row.product_id)) }, row.name);
 
 /** @param {ReportProps} props */
 export function BestSellers(props) {
@@ -58,19 +59,26 @@ export function BestSellers(props) {
   const revenueOf = (row) => row.revenue;
   /** Grams and pieces can't share a scale. @param {Schema<"BestSeller">} row */
   const piecesOf = (row) => (row.unit ? 0 : row.quantity);
-  return useReport(props, readBestSellers, (rows, before) => [
+  /** @param {Days} days */
+  const read = (days) => readBestSellers(days, MAX_RANKED, { by: props.option, ...props.selection });
+  return useReport(props, read, (rows, before) => [
     table({
       label: t("report_best-sellers"),
       rows,
       columns: [
-        rankedColumn(t("product"), rows, productLink, piecesOf),
-        { title: t("sku"), isWide: true, cell: (row) => h("span", { class: "soft" }, row.sku) },
+        rankedColumn(t(props.option), rows, (row) => groupLink(props, row), piecesOf),
+        props.option === "product" && {
+          title: t("sku"),
+          isWide: true,
+          cell: (row) => h("span", { class: "soft" }, row.sku),
+        },
         { title: t("sold"), isNumber: true, cell: (row) => quantity(row.quantity, row.unit) },
         moneyColumn("revenue", revenueOf),
-        changeColumn(props.earlier, before, (row) => row.product_id, revenueOf, true),
+        changeColumn(props.earlier, before, (row) => row.product_id ?? `${row.name} ${row.unit}`, revenueOf, true),
       ],
     }),
     rows.length === MAX_RANKED && cutNote(MAX_RANKED),
+    props.option === "tag" && footnote(t("tags_overlap")),
   ]);
 }
 

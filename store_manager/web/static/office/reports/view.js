@@ -13,12 +13,14 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { FACETS } from "../goods/facets.js";
 import { ALL } from "../scope.js";
 import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
 import { Balances } from "./balances.js";
 import { SalesByClerk, SalesByHour } from "./breakdowns.js";
 import { choiceBar, describeDays, useChoices } from "./choices.js";
 import { Inventory, Unsold, WriteOffs } from "./goods.js";
+import { FILTERS, filterChips, GROUPINGS, readSelection } from "./groups.js";
 import { LastYear } from "./last-year.js";
 import { Locations } from "./locations.js";
 import { Margins } from "./margins.js";
@@ -31,6 +33,7 @@ import { SalesByPromotion } from "./promotions.js";
 import { provisionalEnding } from "./provisional.js";
 import { RollForward } from "./roll-forward.js";
 import { knowsHours } from "./sales-figures.js";
+import { SellThrough, SORTS } from "./sell-through.js";
 import { BestSellers, HighestSpenders, SalesByDay } from "./selling.js";
 import { StockValue } from "./stock-value.js";
 
@@ -49,6 +52,8 @@ import { StockValue } from "./stock-value.js";
  * @property {boolean} [closes] Its figures are provisional until their month is closed.
  * @property {boolean} [isChainWide] It has no choice of a location.
  * @property {{ name: string, values: (location?: string) => string[][] }} [option] A parameter of the endpoint that people choose.
+ * @property {readonly string[]} [filters] The parameters that limit its products.
+ * @property {string[]} [sorts] The values of its parameter `sort`, the default first.
  */
 
 const t = texts("reports");
@@ -74,13 +79,20 @@ const REPORTS = {
   hours: { component: SalesByHour, path: "/orders/reports/sales-by-hour", compares: "time" },
   clerks: { component: SalesByClerk, path: "/orders/reports/sales-by-clerk", compares: "days" },
   locations: { component: Locations, path: "/orders/reports/locations", compares: "days", isChainWide: true },
-  "best-sellers": { component: BestSellers, path: "/orders/reports/best-sellers", compares: "days" },
+  "best-sellers": {
+    component: BestSellers,
+    path: "/orders/reports/best-sellers",
+    compares: "days",
+    option: { name: "by", values: groupings(...GROUPINGS) },
+    filters: FILTERS,
+  },
   "highest-spenders": { component: HighestSpenders, path: "/orders/reports/highest-spenders", compares: "days" },
   margins: {
     component: Margins,
     path: "/orders/reports/margins",
     compares: "days",
-    option: { name: "by", values: groupings("product", "category", "supplier", "day", "month") },
+    option: { name: "by", values: groupings(...GROUPINGS, "day", "month") },
+    filters: FILTERS,
   },
   "last-year": {
     component: LastYear,
@@ -88,6 +100,13 @@ const REPORTS = {
     option: { name: "by", values: groupings("month", "day", "category", "supplier", "product") },
   },
   promotions: { component: SalesByPromotion, path: "/orders/reports/promotions", compares: "days" },
+  "sell-through": {
+    component: SellThrough,
+    path: "/stocks/reports/sell-through",
+    option: { name: "by", values: groupings("style", ...GROUPINGS.filter((one) => one !== "style")) },
+    filters: FILTERS,
+    sorts: SORTS,
+  },
   "stock-value": { component: StockValue, path: "/stocks/reports/value", covers: "moment", closes: true },
   inventory: { component: Inventory, path: "/stocks/reports/inventory", covers: "moment", closes: true },
   "roll-forward": { component: RollForward, path: "/stocks/reports/roll-forward/stocks", closes: true },
@@ -96,6 +115,7 @@ const REPORTS = {
     component: Unsold,
     path: "/stocks/reports/unsold",
     fileQuery: ({ days, option }) => ({ location: days.location, days: option }),
+    filters: FACETS,
     covers: "now",
     option: { name: "days", values: () => UNSOLD_DAYS.map((days) => [String(days), t("unsold_days", { days })]) },
   },
@@ -164,7 +184,12 @@ function OverviewPage() {
 function OneReport({ name }) {
   const report = REPORTS[name];
   const { option, covers = "period" } = report;
-  const fields = { day: "", time: "", include: ["", "stock"], ...(option && { [option.name]: "" }) };
+  const fields = {
+    ...{ day: "", time: "", include: ["", "stock"] },
+    ...(option && { [option.name]: "" }),
+    ...(report.sorts && { sort: report.sorts }),
+    ...Object.fromEntries((report.filters ?? []).map((filter) => [filter, ""])),
+  };
   const choices = useChoices(report.usualPeriod ?? "days30", { fields });
   const props = readProps(name, choices);
   const title = t(`report_${name}`);
@@ -181,6 +206,14 @@ function OneReport({ name }) {
         options: option.values(choices.location),
         onChange: (value) => choices.state.change({ [option.name]: value }),
       }),
+    report.sorts &&
+      h(Chip, {
+        label: t("sort"),
+        value: props.sort ?? "",
+        options: report.sorts.map((one) => [one, t(`sort_${one}`)]),
+        onChange: (sort) => choices.state.change({ sort }),
+      }),
+    filterChips(choices.state, filtersOf(name, props.option)),
     offersStock(name) &&
       h(Chip, {
         label: t("content"),
@@ -205,6 +238,9 @@ function OneReport({ name }) {
     footnote(t(`about_${name}`)),
   );
 }
+
+/** Margins by day or month know no products. @param {string} name @param {string} option */
+const filtersOf = (name, option) => (["day", "month"].includes(option) ? [] : (REPORTS[name].filters ?? []));
 
 /** @param {string} name */
 const offersStock = (name) => name === "journal" && may("report_margins");
@@ -234,11 +270,14 @@ function readProps(name, choices) {
   const { day, time } = readMoment(choices);
   const at = time && fromShopClock(`${day}T${time}`, timezoneOf(choices.location ?? MAIN));
   const options = option?.values(choices.location).map(([value]) => value) ?? [];
+  const chosen = options.find((value) => value === values[option?.name ?? ""]) ?? options[0] ?? "";
   return {
     days: covers === "period" ? { ...choices.days, location } : { from: day, to: day, location },
     earlier: compares && choices.earlier,
     moment: { ...(at ? { at } : day !== choices.today && { day }), location },
-    option: options.find((value) => value === values[option?.name ?? ""]) ?? options[0] ?? "",
+    option: chosen,
+    selection: readSelection(choices.state, filtersOf(name, chosen)),
+    sort: values.sort,
     include: offersStock(name) && values.include ? "stock" : undefined,
   };
 }
@@ -290,7 +329,7 @@ function fileActions(name, props) {
   const location = days.location === ALL ? undefined : days.location;
   const ending = [location && locationName(location), ...new Set([days.from, days.to])].filter(Boolean).join(" ");
   const usualQuery = { ...(covers === "moment" ? moment : days), ...(option && { [option.name]: props.option }) };
-  const query = fileQuery?.(props) ?? usualQuery;
+  const query = { ...(fileQuery?.(props) ?? usualQuery), ...props.selection, sort: props.sort };
   async function save() {
     const state = closes ? await provisionalEnding(covers === "moment" ? moment.day : days.to) : "";
     await download(path.replace("{till}", props.option), query, `${t(`report_${name}`)} ${ending}${state}.csv`);

@@ -15,6 +15,7 @@ import { adder, Entry, entriesEnd, entryList, entryOpener, iconButton, opener, S
 import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
+import { Minimums } from "./minimums.js";
 import { PaymentMethods } from "./payment-methods.js";
 import { Quoting } from "./quotes.js";
 import { ReceiptPreview } from "./receipt-preview.js";
@@ -56,6 +57,7 @@ const PAGES = {
   payments: (shop, open) => [h(PaymentMethods, { shop, open }), cash(shop, open)],
   tills: (shop, open) => [tills(shop, open), printer(), scales(shop, open)],
   invoices: (shop, open) => [h(Invoicing, { shop, open }), seller(shop, open), h(Quoting, { shop, open })],
+  stock: (shop, open) => h(Minimums, { shop, open }),
   locations: (shop, open, opened) => [h(Locations, { shop, open }), h(SetUpDays, { opened })],
 };
 

@@ -67,7 +67,11 @@ export function StockList({ location }) {
       keyOf: (line) => line.product_id,
       linkTo: (line) => href("stock", line.product_id),
       summary: isLow && !isLowInPart && lines && describeLow(lines),
-      empty: h(Empty, { title: t("nothing_low"), text: t("low_rule") }),
+      empty: h(
+        Empty,
+        { title: t("nothing_low"), text: t("low_rule") },
+        may("change_shop") && h("a", { href: href("settings", "stock") }, t("set_minimums")),
+      ),
       noMatch: { title: words ? texts("goods")("no_match") : t("no_products") },
     }),
   ];
@@ -98,8 +102,8 @@ const columns = () => [
     title: t("minimum"),
     isNumber: true,
     place: "note",
-    cell: (line) => line.tracked !== false && showUnits(minimumOf(line), line),
-    brief: (line) => line.tracked !== false && t("minimum_of", { units: showUnits(minimumOf(line), line) }),
+    cell: (line) => minimumOf(line) > 0 && showUnits(minimumOf(line), line),
+    brief: (line) => minimumOf(line) > 0 && t("minimum_of", { units: showUnits(minimumOf(line), line) }),
   },
   may("report_margins") && {
     title: t("value"),

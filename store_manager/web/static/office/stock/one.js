@@ -146,7 +146,7 @@ export function OneStock({ productId, location }) {
             href: isTracked && Boolean(stock?.reserved) && href("products", productId),
           },
           stock && { label: records("on_hand"), value: showUnits(stock.quantity ?? 0, product) },
-          isTracked && { label: t("minimum"), value: showUnits(minimumOf(product), product) },
+          isTracked && minimumOf(product) > 0 && { label: t("minimum"), value: showUnits(minimumOf(product), product) },
           isTracked && stock && valueFigure(product, stock),
         ],
       },

@@ -1,12 +1,26 @@
 // How urgently a product has to be ordered.
 
+import { shop } from "../../ui/session.js";
+
 /** @typedef {import("../../ui/api.js").Schema<"StockLine">} Line */
 
-/** The API's minimum for a product without its own: 10 pieces, or 10 of the unit of its price. */
-const USUAL_MINIMUM = 10;
+const { compare } = new Intl.Collator("en", { sensitivity: "base" });
 
-/** @param {{ low_stock_at?: number | null, price_per?: number | null }} line */
-export const minimumOf = (line) => line.low_stock_at ?? USUAL_MINIMUM * (line.price_per ?? 1);
+/** @param {string} one @param {string} other */
+export const isSameCategory = (one, other) => compare(one, other) === 0;
+
+/**
+ * Return the minimum of a line of the stock, which has it, or of a product. Zero is none.
+ * @param {{ minimum?: number, low_stock_at?: number | null, price_per?: number | null, category?: string | null }} product
+ */
+export function minimumOf({ minimum, low_stock_at, price_per, category }) {
+  const own = minimum ?? low_stock_at ?? null;
+  if (own !== null) {
+    return own;
+  }
+  const ofCategory = shop()?.category_minimums.find((one) => isSameCategory(one.category, category ?? ""));
+  return (ofCategory?.minimum ?? shop()?.minimum_stock ?? 0) * (price_per ?? 1);
+}
 
 /** @param {Line} line */
 export function stateOf(line) {

@@ -1,0 +1,204 @@
+"""The digest: what reports need of every product, in a few rows. Reading 20,000 products would take many seconds.
+
+Invariant: what `Digest` returns has every change that was acknowledged before.
+
+1. A background job stores the digest, with the position of the event feed up to which it is right.
+2. A reader makes the entries of those products again that the feed has named since.
+3. Without a stored digest that fits the settings, the reader makes all entries. That only takes longer.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from datetime import date, timedelta
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
+
+import orjson
+
+from store_manager import clocks
+from store_manager.dao import chunks
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import product_digests as digest_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.models.product_digests import SHARDS, ProductDigest
+from store_manager.models.products import Product
+from store_manager.services.catalogue import suppliers
+from store_manager.services.events import feed
+from store_manager.services.purchasing.costs import UsualCosts
+from store_manager.services.reports import digest_entries, stock_scans
+from store_manager.services.reports.digest_entries import Label, Supply
+from store_manager.services.requests import long_reports, throttling
+from store_manager.services.system import leases, upgrades
+from store_manager.services.valuation.bases import Basis
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable
+
+    from store_manager.services.reports.digest_entries import Flow
+
+INTERVAL_S = 60.0
+
+MAX_CHANGES = 20
+MAX_AGE = timedelta(hours=1)
+"""The job stores the digest again once so many changes or changed products have gathered, or it is this old."""
+
+REBUILD_AFTER = timedelta(days=1)
+
+PRODUCTS_AT_ONCE = 200
+
+_FORMAT = 1
+
+
+class Digest:
+    """Reads the parts for one report. Flows are right from `first_day` on. Its reads raise `ReportNotReady`.
+
+    With `keys`, a part has at least the entries of these products.
+    """
+
+    def __init__(self, first_day: date = date.max, *, may_use_stored: bool = True) -> None:
+        self._basis = Basis.of()
+        first_stored_day = date(self._basis.day_of(clocks.now()).year - 1, 1, 1)
+        self._first_day = min(first_day, first_stored_day)
+        self.basis = f"{_FORMAT} {self._first_day} {self._basis.describe(self._basis.locations)}"
+        self.rows = digest_rows.list_all() if may_use_stored else []
+        self.position = self._find_position(self.rows)
+        """Up to where the stored digest is right; None if it is of no use."""
+
+    def _find_position(self, rows: list[ProductDigest]) -> str | None:
+        if len(rows) < SHARDS or any(row.basis != self.basis for row in rows):
+            return None
+        position: str = min(row.position for row in rows)
+        return None if feed.has_expired(position) else position
+
+    @cached_property
+    def changes(self) -> feed.ChangedProducts:
+        """What has changed since the stored digest."""
+        return feed.find_changed_products(self.position) if self.position else feed.ChangedProducts(0, set(), set())
+
+    def read_labels(self, keys: Collection[str] | None = None) -> dict[str, Label]:
+        """Return the labels of the products, also of retired ones."""
+        found = self._read("labels", digest_entries.make_labels, keys)
+        return dict(zip(found, map(Label._make, found.values()), strict=True))
+
+    def read_supplies(self) -> dict[str, Supply]:
+        """Return the supplies of the products that can be reordered."""
+        found = self._read("supplies", lambda some: digest_entries.make_supplies(some, self._basis.locations))
+        return dict(zip(found, map(Supply._make, found.values()), strict=True))
+
+    def read_flows(self, keys: Collection[str] | None = None) -> dict[str, list[Flow]]:
+        """Return the flows of the products. A stored one is a plain list of its fields."""
+        return self._read("flows", lambda some: digest_entries.make_flows(some, self._basis, self._first_day), keys)
+
+    def read_last_paid(self) -> dict[str, str | None]:
+        """Return the last prices that their own suppliers were paid, but only for the products of which it is known."""
+        found = self._read_stored("last_paid") or {}
+        for product_id in self.changes.otherwise:
+            found.pop(product_id.hex, None)
+        return found
+
+    def complete_last_paid(self) -> dict[str, str | None]:
+        """Return the prices of `read_last_paid` together with the outdated ones, for which it reads the orders."""
+        found, by_supplier = self.read_last_paid(), defaultdict[str, list[Product]](list)
+        for product in self._changed_products if self.position else self._all_products:
+            if product.supplier and product.purchase_cost is None and product.product_id.hex not in found:
+                by_supplier[product.supplier].append(product)
+        for name, supplier in suppliers.find_named(by_supplier).items():
+            costs = UsualCosts(supplier)
+            for product in by_supplier[name]:
+                paid = costs.find_last_paid(product)
+                found[product.product_id.hex] = None if paid is None else str(paid)
+            _give_way()
+        return found
+
+    def _read(
+        self, column: str, make: Callable[[list[Product]], dict[str, Any]], keys: Collection[str] | None = None
+    ) -> dict[str, Any]:
+        if (entries := self._read_stored(column)) is None:
+            entries = {}
+            products = self._all_products if keys is None else _find_products(map(UUID, keys))
+        else:
+            for product_id in self.changes.all:
+                entries.pop(product_id.hex, None)
+            products = self._changed_products
+        for start in range(0, len(products), PRODUCTS_AT_ONCE):
+            entries |= make(products[start : start + PRODUCTS_AT_ONCE])
+            long_reports.advance(start / len(products))
+        return entries
+
+    def _read_stored(self, column: str) -> dict[str, Any] | None:
+        rows = digest_rows.list_all(column) if self.position else []
+        position = self._find_position(rows)
+        if not (position and self.position) or position < self.position:  # another process has just stored an older one
+            return None
+        entries: dict[str, Any] = {}
+        for row in rows:
+            entries |= orjson.loads(row[column])
+        return entries
+
+    @cached_property
+    def _changed_products(self) -> list[Product]:
+        return _find_products(self.changes.all)
+
+    @cached_property
+    def _all_products(self) -> list[Product]:
+        found: list[Product] = []
+        for page in scanned_rows.scan_table(Product, digest_entries.COLUMNS):
+            found += stock_scans.keep_reported(page.items).values()
+            long_reports.advance()
+        return found
+
+
+def _find_products(product_ids: Iterable[UUID]) -> list[Product]:
+    found: list[Product] = []
+    for some in chunks.split(product_ids, PRODUCTS_AT_ONCE):
+        found += stock_scans.keep_reported(product_rows.find_many(some).values()).values()
+        long_reports.advance()
+    return found
+
+
+def _give_way() -> None:
+    throttling.give_way(long_reports.MAX_PAUSE_S)
+
+
+def catch_up() -> None:
+    """Store the digest again, if readers would have to make many entries. Once a day, all entries are made anew."""
+    if not upgrades.is_finished():
+        return
+    position, now = feed.find_start(), clocks.now()  # before anything is read
+    digest = Digest()
+    rebuilt_at = min(row.rebuilt_at for row in digest.rows) if digest.position else None
+    if rebuilt_at is None or now - rebuilt_at > REBUILD_AFTER:
+        digest, rebuilt_at = Digest(may_use_stored=False), now
+    elif not _is_due(digest, position):
+        return
+    with leases.hold("product digest") as is_mine:
+        if is_mine:
+            _store(digest, ProductDigest(position=position, basis=digest.basis, rebuilt_at=rebuilt_at))
+
+
+def _is_due(digest: Digest, position: str) -> bool:
+    age = listing_rows.moment_of(position) - listing_rows.moment_of(str(digest.position))
+    has_many_changes = max(digest.changes.count_of_changes, len(digest.changes.all)) >= MAX_CHANGES
+    return age > MAX_AGE or (has_many_changes and age > timedelta(0))
+
+
+def _store(digest: Digest, state: ProductDigest) -> None:
+    packed = {
+        "labels": _pack(digest.read_labels()),
+        "supplies": _pack(digest.read_supplies()),
+        "last_paid": _pack(digest.complete_last_paid()),
+        "flows": _pack(digest.read_flows()),
+    }
+    for shard in range(SHARDS):
+        digest_rows.store(state.replace(shard=shard, **{column: texts[shard] for column, texts in packed.items()}))
+
+
+def _pack(entries: dict[str, Any]) -> list[str]:
+    """Return the JSON of each shard."""
+    shards: list[dict[str, Any]] = [{} for _ in range(SHARDS)]
+    for key, entry in entries.items():
+        shards[int(key[:4], 16) % SHARDS][key] = entry
+    return [orjson.dumps(some, default=list).decode() for some in shards]
