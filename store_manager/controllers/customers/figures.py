@@ -179,8 +179,11 @@ class Buyers(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List who has bought a product, for a recall: one location after another, and newest first at each.
 
-        It reads the stock's movements, so imported sales are missing. Each sale has one entry, unless all its units
-        came back. The caller must also be allowed to list users and orders.
+        Imported sales are missing. Each sale has one entry, unless all its units came back. The caller must also be
+        allowed to list users and orders.
+
+        For an untracked product, it reads all orders that were placed from 31 days before `from` on, at all locations
+        together. So it is slower, and a page may be empty without being the last.
         """
         require_operation("list_users")
         require_operation("list_orders")

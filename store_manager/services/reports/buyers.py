@@ -1,11 +1,16 @@
-"""Who has bought a product, for a recall. The movements of its stocks name the orders, and these name the customers."""
+"""Who has bought a product, for a recall. The movements of its stocks name the orders, and these name the customers.
+
+An untracked product has no movements, so all orders of the period are read.
+"""
 
 from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import users as user_rows
@@ -18,10 +23,10 @@ from store_manager.services.stock import balances, stock_lists
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator
-    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.orders import Order
+    from store_manager.models.products import Product
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
     from store_manager.models.users import User
 
@@ -30,6 +35,10 @@ MOVEMENTS_PER_READ = 200
 
 MAX_SALES, MAX_READS = 100, 25
 """A page ends after the read that reaches so many sales, and after so many reads."""
+
+ORDERS_PER_READ = 100
+ORDERED_AHEAD = timedelta(days=31)
+"""How long before the period an order of an untracked product may have been placed."""
 
 _CURSOR = re.compile(r"([0-9a-f]{2})+/\d{1,18}")
 """The code of a location in hex digits, and the version of its stock below which to go on."""
@@ -65,13 +74,67 @@ class Recall:
     end: datetime
 
     def find_page(self, locations: Collection[str], *, limit: int, cursor: str | None) -> Buyers:
-        """Return the next purchases at these locations: one location after another, and newest first at each.
+        """Return the next purchases at these locations: newest first, and for a stock one location after another.
 
-        Raises `ProductNotFound`, `RequestInvalid`, and `ReferenceInvalid` for a product that has never had a stock.
+        Raises `ProductNotFound`, `RequestInvalid`, and `ReferenceInvalid` for a pack.
         """
+        product, stocks = stock_lists.find_stocks(self.product_id)
+        if product.pack_of:
+            balances.require_tracked(product)
+        if not product.tracked:
+            return self._find_by_orders(product, locations, limit, cursor)
+        return self._find_by_movements(
+            [one for one in stocks.values() if one.place.location in locations], limit, cursor
+        )
+
+    def _find_by_orders(self, product: Product, locations: Collection[str], limit: int, cursor: str | None) -> Buyers:
+        page = Buyers()
+        after = listing_rows.time_of(max(self.start, product.created_at + ORDERED_AHEAD) - ORDERED_AHEAD)
+        before = paging.decode_cursor(cursor) or listing_rows.time_of(self.end)
+        for _ in range(MAX_READS):
+            part = listing_rows.walk(
+                listing_rows.ORDERS, listing_rows.ALL, after=after, before=before, limit=ORDERS_PER_READ
+            )
+            orders = order_rows.find_many([entry.key for entry in part.entries])
+            times = {key: self._find_last_handover(one) for key, one in orders.items() if one.location in locations}
+            customers = user_rows.find_many({orders[key].head.user_id for key, at in times.items() if at} - {None})
+            for entry in part.entries:
+                if at := times.get(entry.key):
+                    order = orders[entry.key]
+                    self._add(page, order, customers.get(order.head.user_id), at, order.location)
+                if len(page.items) == limit:
+                    page.next = paging.encode_cursor(entry.position)
+                    return page
+            if part.next is None:
+                return page
+            before = part.next
+        page.next = paging.encode_cursor(before)
+        return page
+
+    def _find_last_handover(self, order: Order) -> datetime | None:
+        """Return when an order last gave out units within the period. An imported sale gave out none."""
+        if order.terms.imported_number or all(row.product_id != self.product_id for row in order.lines):
+            return None
+        times = self._list_partial_handovers(order)
+        if order.head.status == OrderStatus.FULFILLED:
+            lines = (line for line in order.present_lines if line.row.product_id == self.product_id)
+            if sum(line.handed_over for line in lines) > sum(units for _, units in times):
+                times.append((order.sold_offline_at or order.head.reached[OrderStatus.FULFILLED], 0))
+        return max((at for at, _ in times if self.start <= at < self.end), default=None)
+
+    def _list_partial_handovers(self, order: Order) -> list[tuple[datetime, int]]:
+        """Return when an order has handed over units before its end, and how many."""
+        return [
+            (handover.at, item.quantity)
+            for handover in order.handovers
+            for item in handover.items
+            if handover.kind == HandoverKind.HANDED_OVER and item.product_id == self.product_id
+        ]
+
+    def _find_by_movements(self, stocks: list[Stock], limit: int, cursor: str | None) -> Buyers:
         page = Buyers()
         seen: set[UUID] = set()
-        for reads, (stock, movements) in enumerate(self._walk(locations, cursor), 1):
+        for reads, (stock, movements) in enumerate(self._walk(stocks, cursor), 1):
             sales = [one for one in movements if self._is_sale(one)]
             orders = order_rows.find_many({one.order_id for one in sales})
             customers = user_rows.find_many({order.head.user_id for order in orders.values()} - {None})
@@ -90,11 +153,11 @@ class Recall:
         return page
 
     def _walk(
-        self, locations: Collection[str], cursor: str | None
+        self, all_stocks: list[Stock], cursor: str | None
     ) -> Iterator[tuple[Stock, list[StockMovement | LedgerMovement]]]:
         """Yield the movements after a cursor in portions. An offline sale happened before its movement, never after."""
         first, _, version = (paging.decode_cursor(cursor, _CURSOR) or "").partition("/")
-        stocks = {_hex_of(stock): stock for stock in self._list_stocks() if stock.place.location in locations}
+        stocks = {_hex_of(stock): stock for stock in all_stocks}
         for code in sorted(code for code in stocks if code >= first):
             stock = stocks[code]
             before = min(int(version), stock.version + 1) if code == first else stock.version + 1
@@ -104,25 +167,13 @@ class Recall:
                     break
                 before = movements[-1].sequence
 
-    def _list_stocks(self) -> list[Stock]:
-        """Return the stocks that have movements, also those of closed locations."""
-        product, stocks = stock_lists.find_stocks(self.product_id)
-        if not stocks:
-            balances.require_tracked(product)
-        return list(stocks.values())
-
     def _is_sale(self, movement: StockMovement | LedgerMovement) -> bool:
         has_left = movement.reason in (Action.FULFIL, Action.HAND_OVER) and movement.delta < 0
         return has_left and movement.order_id is not None and self.start <= movement.dated_at < self.end
 
     def _has_later_handover(self, order: Order, movement: StockMovement | LedgerMovement) -> bool:
         """Tell whether an order was handed over in parts, and a later part of the period has listed it already."""
-        times = [
-            handover.at
-            for handover in order.handovers
-            if handover.kind == HandoverKind.HANDED_OVER
-            and any(item.product_id == self.product_id for item in handover.items)
-        ]
+        times = [at for at, _ in self._list_partial_handovers(order)]
         if not times:
             return False
         if order.head.status == OrderStatus.FULFILLED and order.remaining.get(self.product_id):

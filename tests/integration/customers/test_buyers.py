@@ -73,3 +73,28 @@ def test_a_period_and_a_location_narrow_the_list_and_an_archived_product_keeps_i
     limit_caller(monkeypatch, NORTH, role="clerk")
     assert read_all(api) == ([("North", 2)], 0)
     api.request("GET", f"/users/buyers?product_id={api.product_id}&location=main", status=403)
+
+
+@pytest.mark.usefixtures("till")
+def test_the_buyers_of_an_untracked_product_are_found_by_the_orders(api, monkeypatch, travel, today):
+    other = api.items()
+    with travel.to(clocks.now() - timedelta(days=20)):
+        api.product_id = api.call("POST", "/products", sku=uuid4().hex, name="Pie", price=5, tracked=False)[
+            "product_id"
+        ]
+        api.sell(*api.items(), user_id=customer("Early"))
+    with travel.to(clocks.now() - timedelta(days=10)):
+        ahead = api.on(api.place(*api.items(6), user_id=customer("Ordered")), "payment")
+    api.on(ahead, "fulfilment")
+    api.on(api.sell(*api.items(3), user_id=customer("Kept")), "returns", items=api.items())
+    api.place(*api.items(), user_id=customer("Waiting"))
+    api.on(api.on(api.place(*api.items(5), user_id=customer("Parts")), "payment"), "fulfilment", items=api.items(4))
+    api.sell(*other, user_id=customer("Other goods"))
+    api.sell(*api.items())
+
+    recent = [("Parts", 4), ("Kept", 2), ("Ordered", 6)]
+    assert read_all(api, "limit=1") == ([*recent, ("Early", 1)], 1)
+    assert read_all(api, f"location={NORTH}") == ([], 0)
+    monkeypatch.setattr(buyers, "ORDERS_PER_READ", 2)
+    monkeypatch.setattr(buyers, "MAX_READS", 1)
+    assert read_all(api, f"from={today - timedelta(days=2)}") == (recent, 1)
