@@ -36,6 +36,7 @@ from store_manager.models import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
     from uuid import UUID
 
     from store_manager.models.listings import Listing, ListingDirectory
@@ -302,13 +303,19 @@ def walk(
     return Walk(entries, None if cut_at is None else str(cut_at if oldest_first else days[-1]["day"]))
 
 
-def walk_together(table: ListingTable, scopes: list[str], *, after: str, before: str, limit: int) -> Walk:
-    """Return up to `limit` entries of several scopes, newest first and each once. It is one `walk` for each scope."""
-    walks = [walk(table, scope, after=after, before=before, limit=limit) for scope in scopes]
-    known_until = max((one.next for one in walks if one.next), default=None)
-    found = {entry for one in walks for entry in one.entries if entry.position >= (known_until or BEFORE_ALL)}
-    entries = sorted(found, reverse=True)
-    return Walk(entries[:limit], entries[limit - 1].position if len(entries) > limit else known_until)
+def merge(walks: Sequence[Callable[..., Walk]]) -> Callable[..., Walk]:
+    """Return a walk through the entries of several walks, each once, as far as the one that has stopped first."""
+
+    def walk_all(*, limit: int, oldest_first: bool = False, **bounds: Any) -> Walk:
+        parts = [one(oldest_first=oldest_first, limit=limit, **bounds) for one in walks]
+        entries = sorted({entry for part in parts for entry in part.entries}, reverse=not oldest_first)
+        if end := (min if oldest_first else max)((part.next for part in parts if part.next), default=None):
+            entries = [one for one in entries if (one.position <= end if oldest_first else one.position >= end)]
+        if len(entries) > limit:
+            return Walk(entries[:limit], entries[limit - 1].position)
+        return Walk(entries, end)
+
+    return walk_all
 
 
 def _recall_days(table: ListingTable, scope: str, limit: int) -> list[dict[str, Any]]:

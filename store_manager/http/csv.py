@@ -134,6 +134,8 @@ def _write_cell(field: restx.Raw, value: Any) -> Any:
         return escape(value)
     if isinstance(field, MapField):
         return escape("; ".join(f"{key}: {_join(one)}" for key, one in value.items()))
+    if join := getattr(field, "join_in_tables", None):
+        return escape(join(value))
     if isinstance(value, bool):
         return str(value).lower()
     return escape(_join(value)) if isinstance(value, (list, dict)) else value

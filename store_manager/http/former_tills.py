@@ -1,6 +1,7 @@
 """Tills of version 1.5.0, whose pages stay open after an upgrade. They give an item the first promotion that fits.
 
-Such a till can't follow `TOTAL_CHANGED`, because it would compute its own total again and again.
+Such a till would take a promotion by brand or tag for one on all goods, so it gets none. It can't follow
+`TOTAL_CHANGED`, because it would compute its own total again and again.
 
     its request             status  what follows
     a sale with promotions  503     it sends an offline sale, which is booked as it was charged, and flagged
@@ -11,18 +12,33 @@ A change of an order keeps `TOTAL_CHANGED`: there, the till asks the clerk about
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from flask import request
 
 from store_manager.errors import Conflict, Contended, StoreError, TotalChanged
+from store_manager.http import store_ids
+from store_manager.services.shop import promotions
 
-PRICING_HEADER = "Till-Pricing"
-"""Later tills send it with each write."""
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+PRICING_HEADER, PRICING = "Till-Pricing", "facets"
+"""Later pages send it with each request."""
+
+
+def drop_unknown(listed: Iterable[promotions.Listed]) -> list[promotions.Listed]:
+    """Return the promotions that the caller understands. A page names its store, and a program is no browser."""
+    is_page = store_ids.HEADER in request.headers and request.user_agent.string.startswith("Mozilla/")
+    if is_page and request.headers.get(PRICING_HEADER) != PRICING:
+        return [one for one in listed if not promotions.names_brand_or_tag(one.promotion)]
+    return list(listed)
 
 
 def has_posted() -> bool:
     """Tell whether the page of such a till has posted this request. Only browsers send `Origin`."""
     headers = request.headers
-    is_former_till = "Till-Records" in headers and "Origin" in headers and PRICING_HEADER not in headers
+    is_former_till = "Till-Records" in headers and "Origin" in headers and headers.get(PRICING_HEADER) != PRICING
     return is_former_till and request.method == "POST"
 
 

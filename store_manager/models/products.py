@@ -342,8 +342,8 @@ class LowStock(StoreModel):
 class FacetListing(Listing):
     """The products of one category, brand, tag or supplier, newest first. Serves: `GET /products?category=`.
 
-    Scope: the key of a category, or another facet and its key, as in `brand:LUMO`. Versions up to 1.5.0 also wrote a
-    row under the category as it was typed, which nothing reads.
+    Scope: the key of a category, or another facet and its key, as in `brand:LUMO`. `state:RETIRED` has the retired
+    products. Versions up to 1.5.0 also wrote a row under the category as it was typed, which nothing reads.
 
     Partition size: 1/8 of a day's new products with the name, one row each.
     """

@@ -82,6 +82,8 @@ class QuotedTerms(UserType):
     category = columns.Text()
     family = columns.Text()
     regular_price = columns.Decimal()
+    brand = columns.Text()
+    tags = columns.List(columns.Text)
 
 
 class QuotedSaving(UserType):

@@ -18,6 +18,17 @@ CATEGORY, CUSTOMER_GROUP = "category", "customer_group"
 """What can be renamed."""
 
 
+class _ListOrNull(columns.List):
+    """A list that is stored as null if it has no items."""
+
+    def __init__(self, value_type: columns.Text | columns.UserDefinedType) -> None:
+        super().__init__(value_type, default=None)
+
+    def to_python(self, value: list[Any] | None) -> list[Any] | None:
+        """Return the items, or None without any."""
+        return [self.value_col.to_python(one) for one in value] if value else None
+
+
 class PromotionPart(UserType):
     """How many pieces a group needs of some goods. A part that names no goods takes any."""
 
@@ -25,6 +36,8 @@ class PromotionPart(UserType):
     categories = columns.List(columns.Text)
     families = columns.List(columns.Text)
     products = columns.List(columns.UUID)
+    brands: columns.List[str] = _ListOrNull(columns.Text())
+    tags: columns.List[str] = _ListOrNull(columns.Text())
 
 
 class PromotionStep(UserType):
@@ -39,17 +52,6 @@ class _SharedPart(columns.UserDefinedType):
     def to_python(self, value: UserType) -> UserType:
         """Return the part itself, which never changes. cqlengine's deep copy would take half a millisecond."""
         return value
-
-
-class _ListOrNull(columns.List):
-    """A list that is stored as null if it has no items."""
-
-    def __init__(self, value_type: columns.Text | columns.UserDefinedType) -> None:
-        super().__init__(value_type, default=None)
-
-    def to_python(self, value: list[Any] | None) -> list[Any] | None:
-        """Return the items, or None without any."""
-        return [self.value_col.to_python(one) for one in value] if value else None
 
 
 class Promotion(UserType):
@@ -85,6 +87,8 @@ class Promotion(UserType):
     """Of tiers, by rising `pieces`. Their own `percent` and `amount` stay null, so a till of 1.4.0 gives nothing."""
     customer_groups: columns.List[str] = _ListOrNull(columns.Text())
     """Who gets the tiers; null for everybody. No other kind has them, because a till of 1.4.0 would ignore them."""
+    brands: columns.List[str] = _ListOrNull(columns.Text())
+    tags: columns.List[str] = _ListOrNull(columns.Text())
 
 
 class LoyaltyRule(UserType):
@@ -115,7 +119,7 @@ class PaymentMethod(UserType):
 
 
 class NameChange(UserType):
-    """The renaming of a category or a customer group. It runs until `ended_at`. Without a `name`, it dissolves."""
+    """A new name in a facet, or of a customer group. It runs until `ended_at`. Without a `name`, it dissolves."""
 
     subject = columns.Text()
     former = columns.Text()

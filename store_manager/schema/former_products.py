@@ -10,6 +10,7 @@ from cassandra.query import UNSET_VALUE
 
 from store_manager.dao import conditional
 from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
 from store_manager.database.queries import param, params, prepare
@@ -20,7 +21,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.indexes import indexed_resources
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
     from uuid import UUID
 
 _COPIED = (*vars(ProductDetails()), "option_names", "copied_json")
@@ -61,6 +62,18 @@ def _decode(text: str) -> dict[str, Any]:
     values = vars(ProductDetails.decode(text))
     values |= {name: values[name] or None for name in ("options", "barcodes", "requested_claims")}
     return values | {"option_names": list_option_names(values["options"]), "copied_json": text}
+
+
+def list_by_supplier_or_state(row: Mapping[str, Any]) -> None:
+    """Write the rows that list a product under its supplier, or as retired.
+
+    Consistency: the write level. Idempotent. Partitions: those of the rows.
+    """
+    product = Product(**row)
+    if products.INDEXED.can_check(product) and product.updated_at:
+        for table in (listing_rows.FACETS, product_lookup_rows.FACET_NAMES):
+            if rows := products.INDEXED.rows_of(product, table):
+                indexed_resources.restore(rows)
 
 
 def complete_indexes(found: Iterable[Product]) -> None:

@@ -101,6 +101,11 @@ def index_product(row: Mapping[str, Any]) -> None:
     conditional.retry_until_response(complete_indexes, TRANSIENT_ERRORS)
 
 
+def list_product(row: Mapping[str, Any]) -> None:
+    """List a row of `products` under its supplier, or as retired. It needs those two columns, and its two times."""
+    conditional.retry_until_response(partial(former_products.list_by_supplier_or_state, row), TRANSIENT_ERRORS)
+
+
 def list_account(row: Mapping[str, Any]) -> None:
     """List a row of `gift_cards` if it is an account. The row needs `account_of`."""
     if row["account_of"]:

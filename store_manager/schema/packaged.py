@@ -23,6 +23,7 @@ PACKAGED: tuple[str, ...] = (
     "0015_begin_the_upgrade_to_1_5",
     "0016_list_the_accounts",
     "0017_begin_the_upgrade_to_2_0",
+    "0018_list_products_by_supplier",
     "0019_keep_the_minimum_stock",
 )
 

@@ -44,7 +44,7 @@ def test_an_owner_corrects_a_sku_and_is_warned_of_a_lost_promotion(page, site, r
     page.fill("Category", "Drinks")
     page.click("Save")
     page.see("The promotion “Tea week” names the old category")
-    page.click("Change the category")
+    page.click("Save anyway")
     page.see(f"SKU {sku}")
     page.check("product-new-sku")
     assert site.get(f"/products?sku={sku}")["products"][0]["category"] == "Drinks"

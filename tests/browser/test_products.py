@@ -143,10 +143,12 @@ def test_a_product_gets_a_photo_and_then_another_and_is_archived_and_restored(pa
 
     page.see("3 available")
     page.click("Archive")
-    page.see(f"Archive {product['name']}?")
+    page.see(f"Archive {product['name']}?", "Still in stock: 3")
     page.click("Archive")
     page.click("Archived products")
     assert site.get(f"/products?sku={product['sku']}")["products"] == []
+    page.fill("Find by name or code", product["name"])
+    page.check("archived-products")
     page.click("Restore", row=product["sku"])
     page.see(product["name"], "3 available")
 

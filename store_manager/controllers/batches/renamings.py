@@ -1,10 +1,10 @@
-"""New names for categories and customer groups. The use case is in `store_manager.services.batches.renamings`."""
+"""New names for categories, brands, tags and customer groups. See `store_manager.services.batches.renamings`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.controllers.catalogue.facets import NAMESPACES
+from store_manager.controllers.catalogue.facets import NAMESPACES, max_length_of, name_field
 from store_manager.controllers.customers.users import ns as users_ns
 from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.access import require_price_change
@@ -12,9 +12,7 @@ from store_manager.http.fields import FlagField
 from store_manager.http.operations import Answer, StoreResource, answer, endpoint
 from store_manager.http.representations import Input, Representation
 from store_manager.http.shared_fields import text
-from store_manager.models import Product
-from store_manager.models.exposure import exposure_of
-from store_manager.models.shop import CATEGORY, CUSTOMER_GROUP
+from store_manager.models.shop import CUSTOMER_GROUP
 from store_manager.models.users import MAX_GROUP_LENGTH
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.batches import renamings
@@ -25,10 +23,9 @@ if TYPE_CHECKING:
     from flask import Response
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
+    from store_manager.services.shop.facets import Facet
 
 __all__ = ["NAMESPACES"]  # the namespaces of all calls on categories, brands and tags, these included
-
-categories_ns = NAMESPACES[facets.CATEGORY]
 
 RENAMING = Representation(
     "Renaming",
@@ -53,18 +50,8 @@ _ANSWERS = {
     202: Answer("The servers do the rest. Repeat the request to learn when it is done", RENAMING),
 }
 _REFUSALS = (NotFound, Conflict, UpgradeUnfinished)
-_MAX_CATEGORY_LENGTH = exposure_of(Product.column("category")).limits["maxLength"]
 _MERGE = FlagField(description="True allows a name that is in use. Both then get the promotions of either")
 
-CATEGORY_RENAMING = Input(
-    "CategoryRenaming",
-    {
-        "from": text("The category", "Tea", _MAX_CATEGORY_LENGTH, required=True),
-        "to": text("Its new name", "Infusions", _MAX_CATEGORY_LENGTH, required=True),
-        "merge": _MERGE,
-    },
-    example={"from": "Tea", "to": "Infusions"},
-)
 GROUP_RENAMING = Input(
     "CustomerGroupRenaming",
     {
@@ -81,18 +68,34 @@ def _rename(subject: str, body: dict[str, Any], key: IdempotencyKey | None) -> R
     return answer(RENAMING, renaming, status=200 if renaming.ended_at else 202)
 
 
-@categories_ns.route("/renamings")
-class CategoryRenamings(StoreResource):
-    """New names for categories."""
+def _add_renamings(facet: Facet, former: str, name: str) -> None:
+    """Add the endpoint that renames in a facet, with these names as its example."""
+    body = Input(
+        f"{facet.name.title()}Renaming",
+        {
+            "from": text(f"The {facet.name}", former, max_length_of(facet), required=True),
+            "to": name_field(facet, "Its new name", name, required=True),
+            "merge": _MERGE,
+        },
+        example={"from": former, "to": name},
+    )
 
-    @endpoint(categories_ns, "rename_category", _ANSWERS, body=CATEGORY_RENAMING, needs=MANAGER, refuses=_REFUSALS)
-    def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
-        """Rename a category in its products and promotions.
+    def post(_self: StoreResource, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
+        return _rename(facet.name, body, key)
 
-        Letter case, accents and spaces in `from` make no difference. Its offers apply all the time, also to open orders
-        and to products that are restored later. A repeated request changes nothing twice.
-        """
-        return _rename(CATEGORY, body, key)
+    post.__doc__ = (
+        f"Rename a {facet.name} in its products and promotions.\n\nLetter case, accents and spaces in `from` make no "
+        "difference. Its offers apply all the time, also to open orders and to products that are restored later. A "
+        "repeated request changes nothing twice."
+    )
+    ns = NAMESPACES[facet]
+    declared = endpoint(ns, f"rename_{facet.name}", _ANSWERS, body=body, needs=MANAGER, refuses=_REFUSALS)
+    ns.add_resource(type(f"{facet.name.title()}Renamings", (StoreResource,), {"post": declared(post)}), "/renamings")
+
+
+_add_renamings(facets.CATEGORY, "Tea", "Infusions")
+_add_renamings(facets.BRAND, "Lumo", "Lumo Home")
+_add_renamings(facets.TAG, "Fall", "Autumn")
 
 
 @users_ns.route("/groups/renamings")

@@ -29,6 +29,22 @@ def max_length_of(facet: Facet) -> int:
     return MAX_TAG_LENGTH if facet.is_list else int(exposure_of(Product.column(facet.column)).limits["maxLength"])
 
 
+class _TagField(TextField):
+    def convert(self, given: Any) -> str:
+        """Return the tag. Forms and files have semicolons between tags."""
+        tag = super().convert(given)
+        if ";" in tag:
+            raise ValueError("must not contain a semicolon")
+        return tag
+
+
+def name_field(facet: Facet, description: str, example: str, **options: Any) -> TextField:
+    """Return the field for a name that products are given."""
+    limits = {"minLength": 1, "maxLength": max_length_of(facet), "format": "code"}
+    kind = _TagField if facet.is_list else TextField
+    return kind(description=description, example=example, limits=limits, **options)
+
+
 def selection_fields() -> Fields:
     """Return the fields `category`, `brand`, `tag` and `supplier` of a query or a body."""
     return {

@@ -7,6 +7,7 @@ from typing import Any
 
 from flask_restx import fields as restx
 
+from store_manager.controllers.catalogue.facets import name_field
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http.column_types import MapField, field_of
 from store_manager.http.fields import IdField, ObjectField, TextField
@@ -15,8 +16,9 @@ from store_manager.http.representations import Fields, fields_on_create, given_f
 from store_manager.models import Product
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET, exposure_of
-from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED, MAX_TAG_LENGTH, MAX_TAGS
-from store_manager.services.text import normalization
+from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED, MAX_TAGS
+from store_manager.services.shop.facets import TAG
+from store_manager.services.text import normalization, tag_lists
 
 MAX_BARCODES = 20
 MAX_OPTIONS = 10
@@ -67,6 +69,10 @@ class _DetailList(restx.List):
         return {**super().schema(), "x-nullable": True, **RARELY_SET}
 
 
+class _TagList(_DetailList):
+    join_in_tables = staticmethod(tag_lists.join)
+
+
 def _field_of(name: str) -> restx.Raw:
     """Return the field of a detail. It takes null unless its column has a default."""
     column = Product.column(name)
@@ -76,8 +82,12 @@ def _field_of(name: str) -> restx.Raw:
         item.attribute = None
         return _DetailList(item, max_items=MAX_BARCODES, nullable=True, description=mark.description)
     if name == "tags":
-        item = TextField(example="Autumn", limits={"minLength": 1, "maxLength": MAX_TAG_LENGTH, "format": "code"})
-        return _DetailList(item, max_items=MAX_TAGS, nullable=True, description=mark.description)
+        return _TagList(
+            name_field(TAG, "A tag, without a semicolon", "Autumn"),
+            max_items=MAX_TAGS,
+            nullable=True,
+            description=mark.description,
+        )
     marked: dict[str, Any] = {"description": mark.description, "example": mark.example, "limits": mark.limits}
     if name == "options":
         return OptionsField(nullable=True, **marked)

@@ -16,7 +16,7 @@ from store_manager.controllers.orders.order_responses import NUMBER, OPTIONAL
 from store_manager.controllers.shop.barcode_images import draw_for_label
 from store_manager.controllers.shop.promotions import PROMOTION
 from store_manager.errors import QuoteNotFound, QuoteStateConflict, ReferenceInvalid, TotalChanged
-from store_manager.http import vocabularies
+from store_manager.http import former_tills, vocabularies
 from store_manager.http.access import require_price_change
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
@@ -86,6 +86,8 @@ TERMS = Representation(
         "category": TextField(description="That of its product when it was quoted", example="Tea", **OPTIONAL),
         "family": TextField(description="Likewise", example="T-shirt", **OPTIONAL),
         "regular_price": MoneyField(description="Null unless the line has a sale price", example="12.00", **OPTIONAL),
+        "brand": TextField(description="That of its product when it was quoted", example="Lumo", **OPTIONAL),
+        "tags": restx.List(TextField(example="Autumn"), description="Likewise", required=True),
     },
 )
 TAX = Representation(
@@ -130,7 +132,9 @@ QUOTE = Representation(
         "promotions": list_of(
             PROMOTION,
             "Its offers as they were when it was saved. They price any other quantity",
-            attribute=lambda state: [Listed(one, at) for at, one in enumerate(_read_terms(state).promotions or ())],
+            attribute=lambda state: former_tills.drop_unknown(
+                Listed(one, at) for at, one in enumerate(_read_terms(state).promotions or ())
+            ),
         ),
         "line_terms": list_of(
             TERMS,

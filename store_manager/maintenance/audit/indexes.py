@@ -199,7 +199,7 @@ def _is_typed_category(row: IndexRow) -> bool:
     No reader looks there, so the row does no harm, whatever has become of the product.
     """
     scope = row.values[0]
-    is_of_category = row.table is listing_rows.FACETS and scope.partition(":")[0] not in facets.FACETS
+    is_of_category = row.table is listing_rows.FACETS and scope.partition(":")[0] not in (*facets.FACETS, "state")
     return is_of_category and scope != facets.key_of(scope)
 
 

@@ -1,4 +1,4 @@
-"""Renames a category or a customer group, with its promotions.
+"""Renames a category, a brand, a tag or a customer group, with its promotions.
 
 1. Note the renaming in the shop's settings. This decides it: from here on, both names get the same offers.
 2. Give each product on sale, or each customer, the new name.
@@ -24,10 +24,10 @@ from store_manager.database import context
 from store_manager.errors import Conflict, DatabaseUnavailable, NotFound, OutcomeUnknown
 from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
-from store_manager.models.shop import CATEGORY, CUSTOMER_GROUP
+from store_manager.models.shop import CUSTOMER_GROUP
 from store_manager.services.batches import waves
 from store_manager.services.batches.lines import VALUES, Line
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, selections
 from store_manager.services.customers import users
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import facets, former_names, locations, minimums, promotions, shop
@@ -55,18 +55,17 @@ _SHARE_OF_MOVING = 0.6
 
 @dataclass(frozen=True)
 class _Members:
-    """The products of the categories, or the customers of the groups."""
+    """The products of a facet's names, or the customers of the groups."""
 
-    noun: str
+    facet: facets.Facet
     resource: UniqueResource[Any]
-    column: str
     walk_of: Callable[[str], Callable[..., listing_rows.Walk]]
 
     def read_pages(self, name: str) -> Iterator[list[Any]]:
         """Yield the active rows with a name, a page at a time. A page may be empty."""
 
         def keep(row: Any) -> bool:
-            return row.state == ResourceState.ACTIVE and former_names.is_same(self.name_of(row), name)
+            return row.state == ResourceState.ACTIVE and self.find_name(row, name) is not None
 
         def read(cursor: str | None) -> Page[Any]:
             return read_page(
@@ -79,23 +78,25 @@ class _Members:
             page = read(page.next)
             yield page.items
 
-    def name_of(self, row: Any) -> str | None:
-        """Return the category or the group of a row."""
-        name: str | None = getattr(row, self.column)
-        return name
+    def find_name(self, row: Any, name: str) -> str | None:
+        """Return a name as a row spells it, or None if the row lacks it."""
+        return next((own for own in self.facet.names_of(row) if former_names.is_same(own, name)), None)
+
+    def rename(self, row: Any, renaming: Renaming) -> dict[str, Any]:
+        """Return the column and the value of a row with the new name."""
+        names = (renaming.name if renaming.replaces(own) else own for own in self.facet.names_of(row))
+        return self.facet.values_for(filter(None, names))
+
+
+def _walk_products(facet: facets.Facet, name: str) -> Callable[..., listing_rows.Walk]:
+    return selections.Selection({facet: frozenset([facets.key_of(name)])}).choose_walk()
 
 
 _MEMBERS = {
-    CATEGORY: _Members(
-        "category",
-        products.PRODUCTS,
-        "category",
-        lambda name: partial(listing_rows.walk, listing_rows.FACETS, facets.key_of(name)),
-    ),
+    **{one.name: _Members(one, products.PRODUCTS, partial(_walk_products, one)) for one in facets.OF_GOODS},
     CUSTOMER_GROUP: _Members(
-        "customer group",
+        facets.Facet("customer group", "customer groups", "customer_group"),
         users.USERS,
-        "customer_group",
         lambda name: partial(member_rows.walk, normalization.normalize_category(name)),
     ),
 }
@@ -133,7 +134,7 @@ def _begin(wanted: Renaming, key: IdempotencyKey | None, settings: Shop, *, may_
         key.require_same_request(first.request_digest)
         key.mark_replayed()
         return settings
-    noun = _MEMBERS[wanted.subject].noun
+    noun = _MEMBERS[wanted.subject].facet.name
     latest = _find_latest(settings, wanted)
     if latest and latest.ended_at is None:
         return settings
@@ -173,7 +174,7 @@ def _find_spelling(settings: Shop, subject: str, name: str) -> str | None:
     members = _MEMBERS[subject]
     for page in members.read_pages(name):
         if page:
-            return members.name_of(page[0])
+            return members.find_name(page[0], name)
     named = (text for one in promotions.list_standing(settings) for text in former_names.list_names(one, subject))
     return next((text for text in named if former_names.is_same(text, name)), None)
 
@@ -202,28 +203,29 @@ def _move_all(renaming: Renaming, reserve_s: float) -> bool:
     while has_moved:
         has_moved = False
         for page in members.read_pages(renaming.former):
-            if not (rows := [row for row in page if renaming.replaces(members.name_of(row))]):
+            if not (rows := [row for row in page if renaming.replaces(members.find_name(row, renaming.former))]):
                 continue
             if renaming not in shop.read().renamings:  # another process has ended it, and the name is free again
                 return True
             if (context.remaining_s() or math.inf) < reserve_s:
                 return False
-            _move(members, rows, renaming.name)
+            _move(members, rows, renaming)
             has_moved = True
     return True
 
 
-def _move(members: _Members, rows: list[Any], name: str | None) -> None:
-    """Give rows a name, unless they have changed since they were read. Raises `DatabaseUnavailable`."""
-    resource, values = members.resource, {members.column: name}
+def _move(members: _Members, rows: list[Any], renaming: Renaming) -> None:
+    """Give rows the new name, unless they have changed since they were read. Raises `DatabaseUnavailable`."""
+    resource = members.resource
+    values = [members.rename(row, renaming) for row in rows]
     lines = [Line(number, product_id=resource.id_of(row)) for number, row in enumerate(rows)]
 
     def prepare(line: Line) -> None:
-        line.prepared[VALUES] = resource.prepare_update(rows[line.number], values)
+        line.prepared[VALUES] = resource.prepare_update(rows[line.number], values[line.number])
 
     def write(line: Line) -> str:
         prepared = line.prepared.pop(VALUES, None)
-        is_changed = prepared.send() if prepared else resource.update(rows[line.number], values)
+        is_changed = prepared.send() if prepared else resource.update(rows[line.number], values[line.number])
         return LineOutcome.CHANGED if is_changed else LineOutcome.UNCHANGED
 
     with context.deadline(_PAGE_DEADLINE_S):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import nullcontext
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
@@ -55,6 +56,9 @@ if TYPE_CHECKING:
     from store_manager.services.indexes.change_plans import PreparedChange
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
+_RETIRED = product_lookup_rows.listing_scope_of("state", ResourceState.RETIRED)
+"""Where the retired products are listed, by the time of their last change."""
+
 _BARCODE = UniqueColumn(
     "barcode", BARCODE, normalization.normalize_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
 )
@@ -97,9 +101,15 @@ def _facet_names_of(product: Product) -> list[index_rows.IndexRow]:
     return [product_lookup_rows.row_of_name(facet, key, product.product_id) for facet, key in _list_facet_keys(product)]
 
 
+def _rows_of_retired(product: Product) -> list[index_rows.IndexRow]:
+    is_retired = product.state == ResourceState.RETIRED and product.updated_at is not None
+    return [listing_rows.FACETS.row(_RETIRED, product.product_id, product.updated_at)] if is_retired else []
+
+
 INDEXED = declare_indexed(Product, product_rows)
 INDEXED.listing(listing_rows.PRODUCTS, lambda _: [listing_rows.ALL])
 INDEXED.listing(listing_rows.FACETS, _facet_scopes_of)
+INDEXED.index(listing_rows.FACETS, _rows_of_retired, of_unlisted=True)
 INDEXED.index(product_lookup_rows.TABLE, _lookups_of, of_unlisted=True)
 INDEXED.index(product_lookup_rows.TABLE, former_skus.rows_of, columns=("former_skus",))
 INDEXED.index(product_lookup_rows.FACET_NAMES, _facet_names_of, is_exact=False)
@@ -266,6 +276,21 @@ def find_page(
         page = SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=selection.search_words)
         return Page(packs.drop_unsellable(page.items), page.next)
     return read_page(selection.choose_walk(), read_for_lists, cursor=cursor, limit=limit, keep=keep)
+
+
+def find_retired(*, limit: int, cursor: str | None, search: str | None = None) -> Page[Product]:
+    """Return a page of the retired products, the latest first. No index has their words, so a search reads them all."""
+
+    def keep(product: Product) -> bool:
+        return product.state == ResourceState.RETIRED and (search is None or SEARCH.matches(product, search))
+
+    def position_of(product: Product) -> str:
+        return listing_rows.position_of(product.product_id, product.updated_at)
+
+    if search is not None and not SEARCH.read(search):
+        raise field_error("search", "must contain a letter or a digit")
+    walk = partial(listing_rows.walk, listing_rows.FACETS, _RETIRED)
+    return read_page(walk, product_rows.find_many, cursor=cursor, limit=limit, keep=keep, position_of=position_of)
 
 
 def read_selected(selection: selections.Selection) -> Iterator[list[Product]]:

@@ -59,7 +59,7 @@ class Selection:
             # Servers of the previous release list no product under its supplier.
             if facet in self.keys and (facet != SUPPLIER or upgrades.is_finished()):
                 scopes = [product_lookup_rows.listing_scope_of(facet.name, key) for key in sorted(self.keys[facet])]
-                return partial(listing_rows.walk_together, listing_rows.FACETS, scopes)
+                return listing_rows.merge([partial(listing_rows.walk, listing_rows.FACETS, scope) for scope in scopes])
         return partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL)
 
 

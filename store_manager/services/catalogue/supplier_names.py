@@ -1,7 +1,6 @@
 """Gives the products of a renamed supplier its new name, in the background.
 
-No index leads from a supplier to its products, so a pass reads the catalogue. Nothing depends on it: a former name
-still leads to its supplier.
+Nothing depends on it: a former name still leads to its supplier.
 """
 
 from __future__ import annotations
@@ -12,7 +11,8 @@ from datetime import datetime, timedelta
 from store_manager import clocks
 from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import ProductNotFound, RequestInvalid
-from store_manager.services.catalogue import products, suppliers
+from store_manager.services.catalogue import facet_names, products, selections, suppliers
+from store_manager.services.shop.facets import SUPPLIER, key_of
 from store_manager.services.system import leases
 
 INTERVAL_S = 15.0
@@ -48,12 +48,17 @@ def read_again() -> None:
 
 
 def _rename_page(cursor: str | None) -> str | None:
-    """Return the next cursor. Raises `VersionStale`, so that a colleague's change is never overwritten."""
-    page = products.find_page(limit=_PAGE_SIZE, cursor=cursor)
-    named = suppliers.find_named({one.supplier for one in page.items if one.supplier})
-    for product in page.items:
-        supplier = named.get(product.supplier)
-        if supplier and product.supplier and suppliers.had_name(supplier, product.supplier):
-            with suppress(ProductNotFound, RequestInvalid):  # it was retired, or breaks a newer rule
-                products.change(product.product_id, {"supplier": supplier.name}, product.version)
+    """Replace the former names on a page of the names in use, and return the next cursor."""
+    page = facet_names.find_page(SUPPLIER, limit=_PAGE_SIZE, cursor=cursor)
+    for name, supplier in suppliers.find_named(page.items).items():
+        if suppliers.had_name(supplier, name):
+            _rename_products(name, supplier.name)
     return page.next
+
+
+def _rename_products(former: str, name: str) -> None:
+    """Give products the new one. Raises `VersionStale`, so that a colleague's change is never overwritten."""
+    for some in products.read_selected(selections.Selection({SUPPLIER: frozenset([key_of(former)])})):
+        for product in some:
+            with suppress(ProductNotFound, RequestInvalid):  # it was retired, or breaks a newer rule
+                products.change(product.product_id, {"supplier": name}, product.version)

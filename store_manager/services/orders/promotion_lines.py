@@ -119,7 +119,7 @@ def describe_goods(lines: Sequence[OrderRow], offering: Offering, location: str)
     for row in (line.as_sold for line in lines):
         product = offering.products.get(row.product_id)  # a gift card has none
         if product and row.quantity and not row.reduced_label:
-            keys = savings.keys_of([product.category], [product.family], [row.product_id])
+            keys = savings.keys_of(product, row.product_id)
             sold_as = read_pricing(row.pricing)
             goods[row.line] = savings.Line(
                 keys,

@@ -22,7 +22,7 @@ from store_manager.money import ZERO
 from store_manager.services.catalogue import products, selections
 from store_manager.services.orders import baskets
 from store_manager.services.orders.promotion_lines import Asked
-from store_manager.services.shop import locations, promotions, savings, shop
+from store_manager.services.shop import facets, locations, promotions, savings, shop
 from store_manager.services.text.normalization import normalize_category
 
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
 MAX_OVERLAPS = 20
 MAX_SAMPLES = 20
-"""How many products of a category or a family are looked at."""
+"""How many products with one name are looked at."""
 
 
 class Winner(TextEnum):
@@ -127,12 +127,8 @@ def _list_goods(promotion: Promotion) -> list[_Goods]:
     return list(promotion.parts) if promotion.kind == GROUP else [promotion]
 
 
-def _keys_of(goods: _Goods) -> savings.Keys:
-    return savings.keys_of(goods.categories, goods.families, goods.products)
-
-
 def _matches(keys: savings.Keys, product: Product) -> bool:
-    return not keys or not keys.isdisjoint(savings.keys_of([product.category], [product.family], [product.product_id]))
+    return not keys or not keys.isdisjoint(savings.keys_of(product, product.product_id))
 
 
 def _cost_of(order: Order) -> Decimal:
@@ -142,7 +138,7 @@ def _cost_of(order: Order) -> Decimal:
 
 @dataclass
 class _Search:
-    """Compares `this` promotion with others. It reads the products of a category or a family only once."""
+    """Compares `this` promotion with others. It reads the products with a name only once."""
 
     this: Promotion
     settings: Shop
@@ -173,25 +169,26 @@ class _Search:
             self._pages[name] = sorted(priced, key=lambda one: bool(one.unit or one.pack_of))
         return self._pages[name]
 
-    def _list_samples(self, goods: _Goods, *, has_categories: bool = True) -> Iterator[Product]:
+    def _list_samples(self, goods: _Goods) -> Iterator[Product]:
         if goods.products:
             yield from self._read(ids=list(goods.products))
         for family in goods.families:
             yield from self._read(family=family)
-        for category in goods.categories if has_categories else ():
-            yield from self._read(selection=selections.select({"category": category}))
-        if not _keys_of(goods):
+        for facet in facets.OF_GOODS:
+            for name in goods[facet.plural] or ():
+                yield from self._read(selection=selections.select({facet.name: name}))
+        if not savings.keys_named_by(goods):
             yield from self._read()
 
     def _list_shared(self, other: Promotion) -> Iterator[Product]:
-        """Yield products that both promotions match. A category that both name is among the samples of this one."""
+        """Yield products that both promotions match."""
         for own in _list_goods(self.this):
-            own_keys = _keys_of(own)
+            own_keys = savings.keys_named_by(own)
             for goods in _list_goods(other):
-                keys = _keys_of(goods)
+                keys = savings.keys_named_by(goods)
                 yield from (one for one in self._list_samples(own) if _matches(keys, one))
-                if own.categories or own.families or not own_keys:
-                    samples = self._list_samples(goods, has_categories=not own_keys)
+                if not own.products or len(own_keys) > len(set(own.products)):  # else it has yielded all its goods
+                    samples = self._list_samples(goods)
                     yield from (one for one in samples if _matches(own_keys, one))
 
     def _list_needs(
@@ -199,7 +196,9 @@ class _Search:
     ) -> list[Counter[UUID]]:
         """Return the pieces of each product with which a promotion applies, for each of its thresholds."""
         chosen = [
-            shared if shared and _matches(_keys_of(goods), shared) else next(self._list_samples(goods), None)
+            shared
+            if shared and _matches(savings.keys_named_by(goods), shared)
+            else next(self._list_samples(goods), None)
             for goods in _list_goods(promotion)
         ]
         found = [product for product in chosen if product]

@@ -175,21 +175,9 @@ def _among(found: list[Order]) -> _Source:
 
 
 def _any_of(sources: list[_Source]) -> _Source:
-    return _Source(_merge([one.walk for one in sources]), lambda order: any(one.has(order) for one in sources))
-
-
-def _merge(walks: list[_Walker]) -> _Walker:
-    def walk(*, oldest_first: bool, limit: int, **bounds: Any) -> listing_rows.Walk:
-        """Merge the walks, as far as the one that has stopped first."""
-        parts = [one(oldest_first=oldest_first, limit=limit, **bounds) for one in walks]
-        entries = sorted({entry for part in parts for entry in part.entries}, reverse=not oldest_first)
-        if end := (min if oldest_first else max)((part.next for part in parts if part.next), default=None):
-            entries = [one for one in entries if (one.position <= end if oldest_first else one.position >= end)]
-        if len(entries) > limit:
-            return listing_rows.Walk(entries[:limit], entries[limit - 1].position)
-        return listing_rows.Walk(entries, end)
-
-    return walk
+    return _Source(
+        listing_rows.merge([one.walk for one in sources]), lambda order: any(one.has(order) for one in sources)
+    )
 
 
 def _walk_of(statuses: list[OrderStatus]) -> _Walker:
@@ -199,7 +187,7 @@ def _walk_of(statuses: list[OrderStatus]) -> _Walker:
     """
     if OrderStatus.FULFILLED in statuses:
         return _walk_all
-    return _merge([_walk_of_status(status) for status in statuses])
+    return listing_rows.merge([_walk_of_status(status) for status in statuses])
 
 
 def _walk_all(**bounds: Any) -> listing_rows.Walk:

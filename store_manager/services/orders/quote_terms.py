@@ -22,7 +22,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.models.order_money import Discount, read_pricing
 from store_manager.models.quotes import QuotedTerms
-from store_manager.models.shop import CATEGORY
 from store_manager.money import ZERO, round_amount
 from store_manager.services.shop import former_names, savings
 
@@ -126,7 +125,7 @@ class Promise:
         if not self.quote.line_terms:
             return goods
         terms, quoted = self.quote.line_terms[share.quote_line], self.quote.lines[share.quote_line]
-        keys = savings.keys_of([terms.category], [terms.family], [quoted.product_id])
+        keys = savings.keys_of(terms, quoted.product_id)
         return goods._replace(keys=keys, regular_price=terms.regular_price)
 
     def list_savings(self) -> list[GivenSaving]:
@@ -206,14 +205,13 @@ def promise_of(quote: SavedQuote, settings: Shop) -> Promise:
 
 
 def with_present_names(quote: SavedQuote, settings: Shop) -> SavedQuote:
-    """Return a quote whose terms have today's names of their categories and groups. The result must not be stored."""
+    """Return a quote whose terms have today's names of their facets and groups. The result must not be stored."""
     since = former_names.list_since(settings.renamings, quote.created_at)
     if not (since and quote.line_terms):
         return quote
 
     def rename(terms: QuotedTerms) -> QuotedTerms:
-        category = former_names.follow(since, CATEGORY, terms.category, quote.created_at)
-        return QuotedTerms(**dict(terms.items()) | {"category": category})
+        return QuotedTerms(**dict(terms.items()) | former_names.find_renamed(since, terms, quote.created_at))
 
     promotions = [former_names.follow_in(since, promotion) for promotion in quote.promotions or ()]
     return quote.replace(promotions=promotions, line_terms=list(map(rename, quote.line_terms)))

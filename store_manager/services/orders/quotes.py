@@ -43,7 +43,7 @@ from store_manager.services.orders import (
     quoted_baskets,
 )
 from store_manager.services.requests import outcomes, paging
-from store_manager.services.shop import currencies, locations, shop
+from store_manager.services.shop import currencies, facets, locations, shop
 from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import fold
 
@@ -179,7 +179,8 @@ def _build_terms(basket: Basket, row: OrderRow, found: Mapping[UUID, Product]) -
     """Return the terms of a line. One from the quote that is replaced keeps its terms, with the further percents."""
     product = found[row.product_id]
     regular_price = product.price if row.unit_price == product.sale_price else None
-    terms = QuotedTerms(percent=ZERO, category=product.category, family=product.family, regular_price=regular_price)
+    names = {facet.column: product[facet.column] for facet in facets.OF_GOODS}
+    terms = QuotedTerms(percent=ZERO, family=product.family, regular_price=regular_price, **names)
     if basket.promise and (former := basket.promise.quote.line_terms):
         terms = next((former[one.quote_line] for one in basket.promise.shares if one.line == row.line), terms)
     percents = [

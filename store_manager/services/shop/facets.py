@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from store_manager.models.products import Product
+    from store_manager.models.quotes import QuotedTerms
 
 
 @dataclass(frozen=True)
@@ -25,7 +26,7 @@ class Facet:
     column: str
     is_list: bool = False
 
-    def names_of(self, product: Product) -> list[str]:
+    def names_of(self, product: Product | QuotedTerms) -> list[str]:
         """Return the names that a product has stored."""
         stored = getattr(product, self.column)
         if not stored:

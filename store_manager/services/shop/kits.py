@@ -82,7 +82,7 @@ def _find_wrong_form(kit: Promotion) -> Iterator[FieldError]:
             yield FieldError(name, "does not go with a kit, which always has its price")
     seen: set[UUID] = set()
     for number, part in enumerate(kit.parts):
-        if len(part.products) != 1 or part.categories or part.families:
+        if len(part.products) != 1 or any((part.categories, part.brands, part.tags, part.families)):
             yield FieldError(f"parts[{number}]", "must name exactly one product in a kit")
         elif part.products[0] in seen:
             yield FieldError(f"parts[{number}]", "repeats the product of an earlier part: raise that part's `count`")

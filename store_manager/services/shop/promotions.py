@@ -23,13 +23,15 @@ from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import optimistic_locking
-from store_manager.services.shop import former_names, kits, locations, savings, shop
+from store_manager.services.shop import facets, former_names, kits, locations, savings, shop
+from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
     from uuid import UUID
 
+    from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.services.shop.former_names import Renaming
     from store_manager.services.shop.savings import Offer
@@ -53,7 +55,7 @@ HIDDEN_CODE = "***"
 """Null would tell a till that the promotion needs no code."""
 
 _CODE = re.compile(r"[A-Z0-9-]{1,32}")
-_GOODS = ("categories", "families", "products")
+_GOODS = ("categories", "brands", "tags", "families", "products")
 _TERMS = ("percent", "amount", "price", "minimum", "discounted", "parts", *_GOODS, "steps", "customer_groups")
 _FORMS = {
     EACH: ({"percent"}, {"amount"}),
@@ -139,17 +141,21 @@ def _find_obstacle(promotion: Promotion, at: datetime, location: str) -> str | N
     return "applies at other locations" if promotion.locations and location not in promotion.locations else None
 
 
-def find_lost(former: str | None, category: str | None) -> list[Promotion]:
-    """Return the running and scheduled promotions that name a product's former category, but not its new one."""
-    if not former or former == category:
-        return []
-    old, new = (savings.keys_of([name], (), ()) for name in (former, category))
+def find_lost(before: Product, after: Product) -> list[Promotion]:
+    """Return the running and scheduled promotions that a product leaves with its category, its brand or a tag."""
+    old, new = (savings.keys_of(one, one.product_id) for one in (before, after))
+    left = {key for key in old - new if key[0] in facets.FACETS}
     return [
         offer.promotion
-        for offer in shop.current().offers
-        if any(part.keys & old and not part.keys & new for part in offer.parts)
+        for offer in (shop.current().offers if left else ())
+        if any(part.keys & left and not part.keys & new for part in offer.parts)
         and status_at(offer.promotion, clocks.now()) != PromotionStatus.ENDED
     ]
+
+
+def names_brand_or_tag(promotion: Promotion) -> bool:
+    """Tell whether a promotion names goods in a way that version 1.5.0 does not know."""
+    return any(goods.brands or goods.tags for goods in (promotion, *promotion.parts))
 
 
 def find_of_group(customer_group: str, settings: Shop) -> list[Promotion]:
@@ -229,6 +235,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None, claim: _Cl
 
     `claim` gets the new barcode of a kit after all checks, and again after a race.
     Raises `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, `BarcodeTaken` for a kit, and `Conflict` without room.
+    Raises `UpgradeUnfinished` for a brand or a tag.
     """
     own = {"promotion_id": key.resource_id if key else uuid4(), "version": 1, "request_digest": key and key.digest}
     new = build({"starts_at": clocks.now()} | values | own)
@@ -342,16 +349,8 @@ def build(values: dict[str, Any]) -> Promotion:
     if errors := list(_find_contradictions(promotion)) or list(_find_wrong_values(promotion)):
         raise RequestInvalid("This promotion is not valid.", errors)
     promotion.steps = sorted(steps, key=lambda step: step.pieces) or None
-    promotion.customer_groups = _without_repeats(promotion.customer_groups or ()) or None
+    promotion.customer_groups = facets.drop_repeated(promotion.customer_groups or ()) or None
     return promotion
-
-
-def _without_repeats(groups: Iterable[str]) -> list[str]:
-    """Return each group once, as it was first spelled."""
-    spellings: dict[str, str] = {}
-    for group in groups:
-        spellings.setdefault(normalization.normalize_category(group), group)
-    return list(spellings.values())
 
 
 def _find_contradictions(promotion: Promotion) -> Iterator[FieldError]:
@@ -418,6 +417,8 @@ def _find_wrong_steps(steps: Sequence[PromotionStep]) -> Iterator[FieldError]:
 
 def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int, claim: _Claim) -> Shop:
     _require_allowed(new)
+    if names_brand_or_tag(new):
+        upgrades.require_finished("A promotion by brand or tag")
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
     on_sale = {

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.models.shop import GROUP
 from store_manager.money import ZERO, decimal_places, minor_unit
-from store_manager.services.shop import best_offers
+from store_manager.services.shop import best_offers, facets
 from store_manager.services.shop.contenders import Budget, Goods
 from store_manager.services.shop.offer_forms import Keys, Line, Offer, Part, Step
 from store_manager.services.text import normalization
@@ -23,18 +23,31 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
-    from store_manager.models.shop import Promotion
+    from store_manager.models.products import Product
+    from store_manager.models.quotes import QuotedTerms
+    from store_manager.models.shop import Promotion, PromotionPart
+    from store_manager.services.shop.facets import Facet
     from store_manager.services.shop.saving_plans import Plan
 
-__all__ = ["Keys", "Line", "Offer", "Part", "Saving", "Step", "find_savings", "keys_of", "offer_of"]
+__all__ = ["Keys", "Line", "Offer", "Part", "Saving", "Step", "find_savings", "keys_named_by", "keys_of", "offer_of"]
 
 
-def keys_of(categories: Iterable[str | None], families: Iterable[str | None], products: Iterable[UUID]) -> Keys:
-    """Return the compared forms of what a promotion names, or of what a product belongs to."""
+def keys_named_by(goods: Promotion | PromotionPart) -> Keys:
+    """Return the compared forms of the goods that a promotion or a part names. Without any, all goods match."""
+    return _build_keys({facet: goods[facet.plural] or () for facet in facets.OF_GOODS}, goods.families, goods.products)
+
+
+def keys_of(product: Product | QuotedTerms, product_id: UUID) -> Keys:
+    """Return the compared forms of what a product belongs to, or belonged to when it was quoted."""
+    names = {facet: facet.names_of(product) for facet in facets.OF_GOODS}
+    return _build_keys(names, [product.family] if product.family else [], [product_id])
+
+
+def _build_keys(names: Mapping[Facet, Iterable[str]], families: Iterable[str], products: Iterable[UUID]) -> Keys:
     return frozenset(
         [
-            *(("category", normalization.normalize_category(name)) for name in categories if name),
-            *(("family", normalization.normalize_code(name)) for name in families if name),
+            *((facet.name, normalization.normalize_category(name)) for facet, some in names.items() for name in some),
+            *(("family", normalization.normalize_code(name)) for name in families),
             *(("product", key) for key in products),
         ]
     )
@@ -46,7 +59,7 @@ def offer_of(promotion: Promotion) -> Offer:
     return Offer(
         promotion,
         promotion.kind,
-        tuple(Part(count, keys_of(one.categories, one.families, one.products)) for count, one in named),
+        tuple(Part(count, keys_named_by(one)) for count, one in named),
         Fraction(promotion.percent or 0) / 100,
         promotion.amount,
         promotion.price,

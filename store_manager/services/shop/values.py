@@ -224,19 +224,11 @@ class Shop(JsonValue):
 
     def names_of(self, facet: Facet, product: Product) -> list[str]:
         """Return today's names of a product in a facet. An archived product has stored the names of its time."""
-        stored = facet.names_of(product)
-        if not self.renamings:
-            return stored
-        followed = (former_names.follow(self.renamings, facet.name, name, product.updated_at) for name in stored)
-        return facets.drop_repeated(filter(None, followed))
+        return former_names.follow_names(self.renamings, facet, product, product.updated_at)
 
     def find_renamed(self, product: Product) -> dict[str, Any]:
         """Return the columns of a product that renamings have outdated, with today's values."""
-        renamed: dict[str, Any] = {}
-        for facet in facets.OF_GOODS if self.renamings else ():
-            if (names := self.names_of(facet, product)) != facet.names_of(product):
-                renamed |= facet.values_for(names)
-        return renamed
+        return former_names.find_renamed(self.renamings, product, product.updated_at)
 
     def category_of(self, product: Product) -> str | None:
         """Return today's name of a product's category."""

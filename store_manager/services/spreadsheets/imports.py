@@ -110,7 +110,7 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
         check=check,
         find_products=_find_products,
         find_restored=restored_products.find,
-        name_lost_promotions=lambda former, category: [one.name for one in promotions.find_lost(former, category)],
+        name_lost_promotions=lambda before, after: [one.name for one in promotions.find_lost(before, after)],
         name_group_promotions=lambda group: [one.name for one in promotions.find_of_group(group, current)],
         list_groups=lambda: [*users.list_groups(), *promotions.spell_groups(current).values()],
         find_by_name=_find_by_name,

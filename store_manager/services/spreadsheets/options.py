@@ -116,7 +116,7 @@ class Target:
     """Returns the product with each `sku` or `barcode`, or None."""
     find_restored: Callable[[list[dict[str, Any]]], dict[str, Product]] = lambda _lines: {}
     """Returns the retired products that lines with unknown SKUs would restore, by SKU."""
-    name_lost_promotions: Callable[[str | None, str | None], list[str]] = lambda _former, _category: []
+    name_lost_promotions: Callable[[Product, Product], list[str]] = lambda _before, _after: []
     name_group_promotions: Callable[[str], list[str]] = lambda _group: []
     """Returns the names of the running and scheduled promotions for a customer group."""
     list_groups: Callable[[], list[str]] = list

@@ -30,7 +30,7 @@ SPOOLED = 8 << 20
 
 MAX_ROWS_NAMED = 10
 
-COMPARED = ("name", "price", "cost", "category")
+COMPARED = ("name", "price", "cost", "category", "brand", "tags")
 """The values of a product whose change can surprise an owner."""
 
 QUESTIONS = ("no_such_product", "several_products", "doubtful_product", "no_case_size", "no_unit", "unusual_cost")

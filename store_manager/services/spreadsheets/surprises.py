@@ -6,6 +6,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.models.claims import ResourceState
+from store_manager.services.shop import facets
 from store_manager.services.spreadsheets import customer_twins, imports
 from store_manager.services.spreadsheets.faults import Fault, show_amount
 from store_manager.services.spreadsheets.layout import kinds
@@ -104,7 +105,7 @@ def _compare(values: dict[str, Any], product: Product | None, target: Target, la
     | unusual_cost   | replaces a cost by one that `known_costs` doubts   | a cost of 2.00 or 8.00                   |
     | renamed        | has another name                                   |                                          |
     | restored       | brings a retired product back                      |                                          |
-    | promotion_lost | takes the product out of a promotion's category    |                                          |
+    | promotion_lost | takes the product out of a promotion's goods       |                                          |
 
     Only a user who may see costs is told of `below_cost` and `unusual_cost`.
     """
@@ -167,12 +168,12 @@ def _check_cost_change(product: Product, new_cost: Decimal | None, target: Targe
 
 
 def _check_other_changes(values: dict[str, Any], product: Product, target: Target) -> Iterator[Fault]:
-    """Yield `renamed`, `restored`, and `promotion_lost` for each promotion that a new category ends."""
+    """Yield `renamed`, `restored`, and `promotion_lost` for each promotion that the product leaves."""
     new_name = values.get("name", product.name)
     if normalize_code(new_name) != normalize_code(product.name):
         yield Fault("renamed", name=product.name, after=new_name)
     if product.state == ResourceState.RETIRED:
         yield Fault("restored", name=product.name, sku=product.sku)
-    if "category" in values:
-        for promotion in target.name_lost_promotions(product.category, values["category"]):
-            yield Fault("promotion_lost", name=product.name, category=product.category, promotion=promotion)
+    if names := {facet.column: values[facet.column] for facet in facets.OF_GOODS if facet.column in values}:
+        for promotion in target.name_lost_promotions(product, product.replace(**names)):
+            yield Fault("promotion_lost", name=product.name, promotion=promotion)

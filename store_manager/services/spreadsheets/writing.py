@@ -17,6 +17,7 @@ from store_manager.services.spreadsheets.formats.cells import needs_apostrophe, 
 from store_manager.services.spreadsheets.formats.escapes import escape
 from store_manager.services.spreadsheets.layout.own_exports import COLUMNS
 from store_manager.services.spreadsheets.sheets import Spool
+from store_manager.services.text import tag_lists
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -136,7 +137,7 @@ def cell_of(value: Any) -> Value:
         case dict():
             return json.dumps(value, ensure_ascii=False)
         case list() | tuple():
-            return "; ".join(value)
+            return tag_lists.join(value)
     return cast("Value", value)
 
 

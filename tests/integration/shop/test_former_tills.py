@@ -5,10 +5,11 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
+from tests.support.shop.promotions import remove_promotions
 from tests.support.shop.sale_items import CARD, new_item, pick, stock_of
 
 FORMER_TILL = {"Till_Records": "customers", "Origin": "http://localhost"}
-PRESENT_TILL = FORMER_TILL | {"Till_Pricing": "lowest"}
+PRESENT_TILL = FORMER_TILL | {"Till_Pricing": "facets"}
 PROGRAM = {"Till_Records": "customers"}
 CHARGED, RIGHT = "10.35", "8.05"
 """9.00 and 7.00, with taxes."""
@@ -75,3 +76,26 @@ def test_any_other_caller_is_told_the_total_and_its_savings(api, tea, caller):
     refusal = api.post("/sales", basket_of(tea) | {"payments": [CARD]}, status=409, **caller)
 
     assert pick(refusal, "code total savings") == ("TOTAL_CHANGED", RIGHT, "3.00")
+
+
+@pytest.mark.parametrize("pricing", [{}, {"Till_Pricing": "lowest"}])
+def test_it_gets_no_promotion_by_brand_and_its_sale_is_booked_at_the_price_that_it_showed(api, pricing):
+    remove_promotions()
+    brand = uuid4().hex
+    lamp = new_item("10.00", on_hand=1, brand=brand)
+    api.call("POST", "/promotions", name=brand, kind="group", parts=[{"count": 1, "brands": [brand]}], price=7)
+    quote = api.post("/quotes", {"items": [lamp], "apply_promotions": True})
+    page = {"Store_Id": "*", "User_Agent": "Mozilla/5.0"}
+
+    def is_given(**headers):
+        found = (api.request("GET", url, **headers).json for url in ("/promotions", f"/quotes/{quote['quote_id']}"))
+        return [brand in [one["name"] for one in shown["promotions"]] for shown in found]
+
+    assert is_given(**page, **pricing) == [False, False]
+    assert is_given(**page, Till_Pricing="facets") == is_given(Store_Id="*") == [True, True]
+
+    online = basket_of(lamp, "11.50") | {"payments": [CARD]}
+    headers = FORMER_TILL | pricing | {"Idempotency_Key": uuid4().hex}
+    api.post("/sales", online, status=503, **headers)
+    sale = api.post("/sales", online | {"savings": [], "sold_at": f"{clocks.now().isoformat()}Z"}, **headers)
+    assert (sale["total"], [flag["kind"] for flag in sale["flags"]]) == ("11.50", ["PROMOTION"])

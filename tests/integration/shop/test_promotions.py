@@ -56,7 +56,8 @@ def test_a_promotion_is_created_once_moved_ended_and_deleted(api):
     assert pick(first, "code status position") == ("ETE10", "RUNNING", 0)
     assert promote(api, key=key, code=" été 10") == first
     assert api.send("POST", "/promotions", key=key, **TENTH).json["code"] == "IDEMPOTENCY_KEY_REUSED"
-    parts = [{"count": 3, "categories": ["Tea"], "families": [], "products": [new_item()["product_id"]]}]
+    goods = {"categories": ["Tea"], "brands": ["Lumo"], "tags": [], "families": []}
+    parts = [{"count": 3, **goods, "products": [new_item()["product_id"]]}]
     second = promote(api, THREE_FOR_TWO, parts=parts, starts_at=in_hours(1))
     assert pick(second, "parts status position") == (parts, "SCHEDULED", 1)
 

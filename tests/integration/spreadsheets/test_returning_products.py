@@ -64,7 +64,7 @@ def test_leaving_a_promoted_category_gives_a_warning(api, run, request):
     tea = create(api, category="Thé")
     api.call("POST", "/promotions", name="Tea week", kind="EACH", percent=10, categories=["THE", "Herbs"])
     Path("teas.csv").write_text(f"sku,name,price,category\n{tea['sku']},Sled,9.00,Drinks")
-    assert "leaves the category “Thé” of the promotion “Tea week”" in run("import", "teas.csv", "--preview").stdout
+    assert "leaves the promotion “Tea week”" in run("import", "teas.csv", "--preview").stdout
     lost = [batch(api, tea, category=name)["lines"][0]["lost_promotions"] for name in ("thé", "Herbs", None, "Thé")]
     assert lost == [[], [], ["Tea week"], []]
 

@@ -62,6 +62,13 @@ def list_packs(shop):
     return Call("/products", vary={"?pack_of": shop.product()})
 
 
+@case("list_retired_products")
+def list_retired_products(shop):
+    for product_id in (shop.product(), shop.product(sku=f"other-{shop.digits}")):
+        shop.send("DELETE", f"/products/{product_id}")
+    return shop.pages("/products/retired", {"?search": shop.word})
+
+
 def list_names(path, column, shop):
     for name in (f"{shop.word} a", f"{shop.word} b"):
         shop.product(**{column: [name] if column == "tags" else name})

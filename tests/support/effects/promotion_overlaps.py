@@ -11,6 +11,7 @@ TIERS = {"kind": "tiers", "steps": [{"from": 1, "percent": 10}]}
 def plan_promotion(shop):
     other_id = promote(shop, products=[shop.product()], exclusion_group="Summer")
     url, goods = "/promotions/overlaps", {"categories": ["None"], "families": ["None"], "products": [shop.product()]}
+    goods |= {"brands": ["None"], "tags": ["None"]}
     limits = {"starts_at": f"{FAR_AHEAD}T00:00Z", "ends_at": f"{FAR_AHEAD}T00:00Z", "locations": [NORTH]}
     usual = {"percent": 20, "exclusion_group": "Summer", "promotion_id": other_id}
     in_parts = {f"parts.{name}": value for name, value in {**goods, "count": 3}.items()}

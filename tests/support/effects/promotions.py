@@ -41,6 +41,7 @@ def write_promotion(operation, shop):
     promote(shop)
     url = "/promotions" if operation == "create_promotion" else f"/promotions/{promote(shop)}"
     goods = {"categories": ["Tea"], "families": ["Cup"], "products": [shop.product()]}
+    goods |= {"brands": ["Lumo"], "tags": ["Autumn"]}
     usual = {"name": "Other", "percent": 20, "code": "TEA", "locations": ["main"], "position": 0}
     usual["exclusion_group"] = "Tiers"
     times = {"starts_at": f"{LONG_AGO}T00:00Z", "ends_at": f"{FAR_AHEAD}T00:00Z"}
@@ -128,6 +129,15 @@ def rename_category(shop):
     shop.product(category=former)
     promote(shop, categories=[former, taken])
     return _rename("/categories/renamings", former, (free, taken))
+
+
+@shared_case("rename_brand", "rename_tag")
+def rename_brand_or_tag(operation, shop):
+    former, free, taken = (f"{name} {shop.word}" for name in ("Fall", "Autumn", "Winter"))
+    plural = "brands" if operation == "rename_brand" else "tags"
+    shop.product(brand=former, tags=["Wool", former])
+    promote(shop, **{plural: [former, taken]})
+    return _rename(f"/{plural}/renamings", former, (free, taken))
 
 
 @case("rename_customer_group")

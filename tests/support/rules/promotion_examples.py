@@ -6,13 +6,15 @@ from decimal import Decimal
 from pathlib import Path
 from uuid import UUID
 
+from store_manager.models import Product
 from store_manager.models.shop import Promotion, PromotionPart, PromotionStep
 from store_manager.services.money import pricing
 from store_manager.services.shop import savings
 
 TILL_SCRIPT = Path(__file__).parents[1] / "till_promotions.js"
 CUSTOMER_GROUP = "Métiers"
-NO_GOODS = {"categories": [], "families": [], "products": []}
+NO_GOODS = {"categories": [], "brands": [], "tags": [], "families": [], "products": []}
+_GROUPING = ("category", "brand", "tags", "family")
 UNSET = dict.fromkeys(("percent", "amount", "price", "minimum", "discounted", "starts_at", "ends_at", "code"))
 
 
@@ -58,7 +60,7 @@ def numbered(number, shown):
 def goods_of(basket):
     return {
         number: savings.Line(
-            savings.keys_of([product["category"]], [product.get("family")], [UUID(product["product_id"])]),
+            savings.keys_of(Product(**{name: product.get(name) for name in _GROUPING}), UUID(product["product_id"])),
             one["quantity"],
             Decimal(one["unitPrice"]),
             one["pricePer"],

@@ -409,6 +409,10 @@ notes_of(
     "Name,Email,Group¶Ann,ann@example.com,Trade",
     "C “Group” is not read. If it decides the customers’ prices, call it “Customer group”.",
 )
+notes_of(
+    "SKU,Name,Price,Author¶EMMA,Emma,9,Jane Austen",
+    "Not read: D “Author”. To keep such a column, choose the brand or a tag as its field.",
+)
 GROUPS = "Name,Email,Customer group¶Ann,ann@example.com,Trade"
 notes_of(GROUPS, "No promotion names the group “Trade”, so its customers pay the usual prices. Rows (1): 2")
 notes_of(
@@ -512,7 +516,7 @@ def a_confirmed_file_whose_rows_are_all_wrong():
     "The price of “Cup” rises from 10.00 to 20.00",
     "“Mug” would cost 12.00 instead of 4.00. Check the product, and whether the row counts cases",
     "CUP is the archived product “Cup”. The import restores it with its stock. For another product, use another SKU",
-    "“Mug” leaves the category “Kitchen” of the promotion “Tenth”. To keep the promotion, add the new category to it",
+    "“Mug” leaves the promotion “Tenth”. To keep it there, add its new category, brand or tag to the promotion",
     "“Mug” is renamed “Beaker”",
 )
 def surprising_changes_of_products():

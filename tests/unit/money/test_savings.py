@@ -51,7 +51,8 @@ def draw_promotion(rng):
 
 def draw_goods(rng):
     names = {"categories": CATEGORIES, "families": FAMILIES, "products": PRODUCTS}
-    return {name: rng.sample(among, rng.choice([0, 0, 1, 2])) for name, among in names.items()}
+    goods = {name: rng.sample(among, rng.choice([0, 0, 1, 2])) for name, among in names.items()}
+    return goods | {name: rng.sample(CATEGORIES, rng.choice([0, 0, 0, 1])) for name in ("brands", "tags")}
 
 
 def draw_tiers(rng):
@@ -80,6 +81,8 @@ def draw_line(rng):
         rng.choice([{}, {"A": "5", "B": "9.975"}]),
         product_id=rng.choice(PRODUCTS),
         family=rng.choice([None, *FAMILIES]),
+        brand=rng.choice([None, *CATEGORIES]),
+        tags=rng.sample(CATEGORIES, rng.choice([0, 1, 2])),
         unit="g" if rng.random() < 0.15 else None,
         pack_of=PRODUCTS[0] if rng.random() < 0.2 else None,
     )

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 MAX_SAMPLES = 3
 MAX_SAMPLE_LENGTH = 40
 
-SEVERAL = ("barcode", "option", "phone", "location", "has_tax")
+SEVERAL = ("barcode", "option", "phone", "location", "has_tax", "tags", "added_tag")
 """The fields of which every column is read."""
 
 CODES = ("sku", "id", "supplier_sku")

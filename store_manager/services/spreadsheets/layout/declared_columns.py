@@ -28,7 +28,7 @@ def find_fields(layout: Layout) -> Layout:
     layout = _read_assigned(layout)
     layout = _read_columns_of_program(layout)
     layout = _read_counts_by_location(layout)
-    layout = _read_own_buying_fields(layout)
+    layout = _read_own_details(layout)
     layout = _read_own_pack_fields(layout)
     return replace(layout, declared=frozenset(layout.fields))
 
@@ -78,12 +78,13 @@ def _may_name_location(name: str) -> bool:
     return read_header(name).field in ("", "location") and not is_about_products
 
 
-def _read_own_buying_fields(layout: Layout) -> Layout:
+def _read_own_details(layout: Layout) -> Layout:
     """Read the columns of the store's own export whose names mean something else in other files."""
     names = layout.header.names
     if "low_stock_at" not in names:
         return layout
-    found = {names[column]: [column] for column in layout.unread_columns if names[column] in kinds.BUYING_FIELDS}
+    own = {*kinds.BUYING_FIELDS, *kinds.FACET_FIELDS}.difference(layout.fields)
+    found = {names[column]: [column] for column in layout.unread_columns if names[column] in own}
     return layout.with_fields({**layout.fields, **found})
 
 

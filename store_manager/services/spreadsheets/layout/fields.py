@@ -61,6 +61,10 @@ FIELDS = {
         "category name, main category, categoria, categorias, kategorie, product line, group, product type, "
         "type de produit, type, kategorien, категория, категории, department name, rubro, familia, departamento, "
         "grupo, warengruppe, reparto, kategori, gruppe, artikelgruppe, القسم, الفية, kategoria"),
+    # Only the user assigns these: `Vendor` may be a brand, and `Tags` may be a web shop's flags.
+    "brand": Field(TEXT, "products"),
+    "tags": Field(TEXT, "products"),
+    "added_tag": Field(TEXT, "products"),
     "low_stock_at": Field(COUNT, "products",
         "low stock at, minimum stock, min stock, stock minimum, stock mini, stock min, reorder point, reorder level, "
         "seuil d alerte, seuil, minimum, low stock, low stock amount, stock minimo, estoque minimo, mindestbestand, "

@@ -25,6 +25,8 @@ OF_ITEMS = (COSTS, DELIVERY, PURCHASES)
 PACK_FIELDS = ("pack_of", "pack_units")
 BUYING_FIELDS = ("supplier_sku", "pack_size", "purchase_cost", "prices", "reorder_points", "reorder_targets")
 """The fields of a product that only the store's own export gives."""
+FACET_FIELDS = ("brand", "tags")
+"""The fields of a product that the store's own export gives, or else the user assigns."""
 
 
 @dataclass(frozen=True)

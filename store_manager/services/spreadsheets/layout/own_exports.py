@@ -4,7 +4,7 @@ import re
 from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.layout.headers import original_headers
-from store_manager.services.spreadsheets.layout.kinds import BUYING_FIELDS, PACK_FIELDS
+from store_manager.services.spreadsheets.layout.kinds import BUYING_FIELDS, FACET_FIELDS, PACK_FIELDS
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -24,7 +24,7 @@ COLUMNS: dict[str, tuple[str, ...]] = {
             "supplier",
         ),
         *("sale_price", "sale_from", "sale_until", "family", "options", "unit", "price_per", "tracked", "open_price"),
-        *("barcodes", "scale_code", *BUYING_FIELDS, *PACK_FIELDS),
+        *("barcodes", "scale_code", *BUYING_FIELDS, *FACET_FIELDS, *PACK_FIELDS),
     ),
     "stock": ("sku", "barcode", "name", "stock"),
     "prices": ("sku", "barcode", "price"),

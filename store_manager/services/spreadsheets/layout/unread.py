@@ -20,6 +20,7 @@ _CODE = re.compile(r"0\d+|\+?[\d ]{8,}")
 _OF_MONEY = re.compile(r"\b(costs?|prices?|cout|prix)\b")
 _DISCOUNT = re.compile(r"\b(discount|remise|rabatt|rebate)")
 _GROUP = re.compile(r"\b(groupe?s?|tier|price level)\b")
+_FACET = re.compile(r"brand|marque|publisher|editeur|tags?|mots cles|authors?|auteurs?|season|saison")
 _NOT_MONEY_OR_STOCK = re.compile(
     r"\b(id|key|code|no|nr|number|index|line|position|rank|sort|order|ordered|sold|days?|time|year|annee|age|pages"
     r"|weight|grams?|poids|length|width|height|depth|size|volume|ratings?|reviews?|margin|markup|tax|vat|tva"
@@ -47,6 +48,7 @@ def list_notes(layout: Layout) -> list[Fault]:
         "not_kept": _list_details_not_kept(layout),
         "may_matter": _list_possible_corrections(layout),
         "may_be_group": _list_possible_groups(layout),
+        "may_be_facet": _list_possible_facets(layout),
     }
     for reason, columns in columns_by_reason.items():
         if columns:
@@ -94,6 +96,13 @@ def _list_possible_groups(layout: Layout) -> list[int]:
     if layout.kind.name != kinds.CUSTOMERS or "customer_group" in layout.fields:
         return []
     return [column for column in layout.header.find_filled(_GROUP.search) if column in layout.unread_columns]
+
+
+def _list_possible_facets(layout: Layout) -> list[int]:
+    """Return the filled, unread columns such as `Brand` or `Author` in a catalogue."""
+    if layout.kind.name != kinds.PRODUCTS:
+        return []
+    return [column for column in layout.header.find_filled(_FACET.fullmatch) if column in layout.unread_columns]
 
 
 def find_likely_fields(layout: Layout, column: int, currency: str) -> list[str]:

@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING, Any
 import orjson
 
 from store_manager.models.locations import MAIN
+from store_manager.services.shop import facets
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import is_empty, read_code
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
 from store_manager.services.spreadsheets.layout.names import rate_in
 from store_manager.services.spreadsheets.measures import MEASURES, OTHER_MEASURES
-from store_manager.services.spreadsheets.readers import known_costs, packs, units
+from store_manager.services.spreadsheets.readers import known_costs, packs, tags, units
 from store_manager.services.spreadsheets.readers.by_location import ValuesByLocation
 from store_manager.services.spreadsheets.readers.counts import StockReader
 from store_manager.services.spreadsheets.readers.markup import plain_text
@@ -29,8 +30,9 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.services.spreadsheets.sheets import Line, Sheet
 
-_SHARED = ("name", "handle", "category", "description", "supplier", "tax_class", "active", "archived", "by_weight")
-"""The fields that a variant takes from its parent, or from the first row of its product."""
+_TEXTS = ("name", "handle", "category", "brand", "description", "supplier")
+_SHARED = (*_TEXTS, "tax_class", "active", "archived", "by_weight")
+"""The fields that a variant takes from its parent, or from the first row of its product. So it does with tags."""
 
 _OPEN_PRICES = frozenset({"variable", "open", "libre"})
 _NO_PRICES = frozenset(
@@ -126,6 +128,8 @@ class ProductReader(StockReader):
 
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
         """Yield a line for each row."""
+        if tags.ADDED in self.layout.fields and tags.LISTED not in self.layout.fields:
+            rows = tags.keep_stored(rows, self.target)
         return self._packs.combine(known_costs.check_catalogue(rows, self.source), sheet)
 
     def _set_cells_aside(self, row: Row) -> bool:
@@ -160,6 +164,7 @@ class ProductReader(StockReader):
 
     def _read_shared(self, row: Row) -> Shared:
         shared = {field: row.get(field) for field in _SHARED if field in row.filled}
+        shared |= {field: tags.read(row, field) for field in tags.FIELDS if field in row.filled}
         if shared.get("name") and self.layout.program.name:
             shared["name"] = plain_text(shared["name"])
         if "name" in shared:
@@ -341,6 +346,8 @@ class ProductReader(StockReader):
         row.put("category", category)
         row.put("description", description)
         row.put("supplier", shared.get("supplier"))
+        row.put("brand", shared.get("brand"))
+        row.put("tags", facets.drop_repeated(tag for field in tags.FIELDS for tag in shared.get(field, ())) or None)
 
     def _read_tax_class(self, row: Row, name: str | None) -> None:
         taxes = {column: row.get("has_tax", column) for column in row.filled.get("has_tax", ())}

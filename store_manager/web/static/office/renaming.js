@@ -1,4 +1,4 @@
-// The dialog that renames a category or a customer group. The server does it, with the promotions.
+// The dialog that renames a category, a brand, a tag or a customer group. The server does it, with the promotions.
 
 import { callOnce, Refused } from "../ui/api.js";
 import { confirm, Dialog } from "../ui/dialog.js";
@@ -8,7 +8,7 @@ import { h } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 
 /** @import { ComponentChildren } from "../ui/preact.js" */
-/** @typedef {"/categories/renamings" | "/users/groups/renamings"} Path */
+/** @typedef {`/${"categories" | "brands" | "tags"}/renamings` | "/users/groups/renamings"} Path */
 
 const t = texts("renaming");
 

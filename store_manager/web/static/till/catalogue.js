@@ -19,6 +19,8 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {string} [barcode]
  * @property {string[]} [barcodes]
  * @property {string} [category]
+ * @property {string} [brand]
+ * @property {string[]} [tags]
  * @property {string} [photo_id]
  * @property {string} [tax_class]
  * @property {string} [family]
@@ -44,7 +46,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
 const KEPT = new Set([
   ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
   ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until", "prices"],
-  ...["photo_id", "pack_of", "pack_units", "asks_for_note", "former_skus"],
+  ...["photo_id", "pack_of", "pack_units", "asks_for_note", "former_skus", "brand", "tags"],
 ]);
 
 /**
@@ -271,8 +273,9 @@ export class Catalogue {
     let words = this.#words.get(product);
     if (!words) {
       const name = ` ${wordsOf(nameOf(product)).join(" ")} `;
-      const { sku, barcode, barcodes, category, family } = product;
-      words = { name, all: `${name}${wordsOf([sku, barcode, barcodes, category, family].join(" ")).join(" ")} ` };
+      const { sku, barcode, barcodes, category, family, brand, tags = [] } = product;
+      const others = [sku, barcode, barcodes, category, family, brand, ...tags].join(" ");
+      words = { name, all: `${name}${wordsOf(others).join(" ")} ` };
       this.#words.set(product, words);
     }
     return words;

@@ -300,7 +300,7 @@ function followProgress(requestId, show) {
 async function sendAllowed(method, path, address, options) {
   let headers = {
     ...headersOf(options),
-    ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "customers", "Till-Pricing": "lowest" }),
+    ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "customers" }),
   };
   for (let attempt = 0; ; attempt++) {
     const body = options.file ?? JSON.stringify(options.body);
@@ -371,6 +371,7 @@ function headersOf({ body, file, key, version, headers }) {
   return {
     Accept: "application/json",
     [STORE_HEADER]: ownStoreId() ?? "*",
+    "Till-Pricing": "facets",
     ...(body !== undefined && { "Content-Type": "application/json" }),
     ...(file && { "Content-Type": "application/octet-stream" }),
     ...(key && { "Idempotency-Key": key }),

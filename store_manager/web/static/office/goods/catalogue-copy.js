@@ -1,12 +1,15 @@
 // A copy of the whole catalogue in memory, because the API does not sort products. The first view
 // reads all of it, and each later one only what has changed.
 
+import { namesOf } from "../../shared/facets.js";
+import { identityOf } from "../../shared/identities.js";
 import { call, serverNow } from "../../ui/api.js";
 import { useLoad } from "../../ui/loading.js";
 import { useEffect, useMemo, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { language } from "../../ui/texts.js";
 
+/** @import { Facet } from "../../shared/facets.js" */
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "./catalogue.js" */
 
@@ -81,16 +84,10 @@ export function useCatalogue() {
   return { ...load, data: products, isComplete: copy.since !== undefined };
 }
 
-/** Return the categories of these products in alphabetical order, each in one spelling. @param {Product[]} products */
-export function categoriesOf(products) {
-  const names = [...new Set(products.map((product) => product.category ?? ""))].filter(Boolean);
-  return [...new Map(names.map((name) => [name.toLowerCase(), name])).values()].sort((a, b) =>
-    a.localeCompare(b, language),
+/** Return the names that these products have in a facet, in alphabetical order. Only accents tell two spellings apart. @param {Facet} facet @param {Product[]} products */
+export function namesAmong(facet, products) {
+  const names = new Set(products.flatMap((product) => namesOf(facet, product)));
+  return [...new Map([...names].map((name) => [identityOf(name), name])).values()].sort(
+    new Intl.Collator(language).compare,
   );
-}
-
-/** Return the categories that are known so far. */
-export function useCategories() {
-  const { data, ...load } = useCatalogue();
-  return { ...load, data: useMemo(() => categoriesOf(data), [data]) };
 }

@@ -6,7 +6,7 @@ import { useDebounced, useLoad } from "../../ui/loading.js";
 import { h, useEffect, useId, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 
-/** @typedef {"category" | "brand" | "tag" | "supplier"} Facet */
+/** @typedef {import("../../shared/facets.js").Facet} Facet */
 /** @typedef {Partial<Record<Facet, string>>} Selection The parameters of `GET /products`. */
 
 const t = texts("facets");

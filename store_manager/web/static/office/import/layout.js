@@ -31,7 +31,7 @@ const UNDECIDED = "?";
 const OTHER_TOPICS = ["goods", "encoding"];
 
 /** The fields that several columns can have. */
-const SEVERAL = ["", "barcode", "option", "phone", "location", "has_tax", "on_hand"];
+const SEVERAL = ["", "barcode", "option", "phone", "location", "has_tax", "tags", "added_tag", "on_hand"];
 
 /** @param {Column} column */
 const keyOf = (column) => `@${column.letter}`;

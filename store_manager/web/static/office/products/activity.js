@@ -161,15 +161,22 @@ export async function readOpenOrders(productId) {
   return { rows: findPromised(rows, productId), isComplete };
 }
 
-/** Read the open purchase orders, with drafts, that expect units of a product. @param {string} productId */
-export async function readPurchases(productId) {
-  const { rows, isComplete } = await readFirstPages(async (cursor) => {
+/** Read the open purchase orders, with drafts. */
+export const readAllPurchases = () =>
+  readFirstPages(async (cursor) => {
     const page = await call("GET", "/purchase-orders", { query: { status: "OPEN", cursor, limit: PAGE_SIZE } });
     return { rows: page.purchase_orders, next: page.next };
   });
+
+/** Return the units that a purchase order still expects of a line. @param {{ status: string }} order @param {{ quantity?: number | null, outstanding?: number | null }} [line] */
+export const expectedOf = (order, line) => Number(order.status === "DRAFT" ? line?.quantity : line?.outstanding);
+
+/** Read the open purchase orders, with drafts, that expect units of a product. @param {string} productId */
+export async function readPurchases(productId) {
+  const { rows, isComplete } = await readAllPurchases();
   const expected = rows.map((order) => {
     const line = order.items.find((item) => item.product_id === productId);
-    return { order, units: Number(order.status === "DRAFT" ? line?.quantity : line?.outstanding) };
+    return { order, units: expectedOf(order, line) };
   });
   return { rows: expected.filter(({ units }) => units > 0), isComplete };
 }

@@ -37,9 +37,9 @@ const FIRST_PERIOD = "days30";
 
 export const maySeeBuyers = () => may("list_buyers") && may("list_users") && may("list_orders");
 
-/** A pack's buyers are those of its base product. Without a stock there are no movements to tell them. @param {Product} product */
-export function buyersAddress({ product_id, pack_of, tracked }) {
-  return maySeeBuyers() && (tracked !== false || Boolean(pack_of)) && href("products", pack_of ?? product_id, "buyers");
+/** A pack's buyers are those of its base product. @param {Product} product */
+export function buyersAddress({ product_id, pack_of }) {
+  return maySeeBuyers() && href("products", pack_of ?? product_id, "buyers");
 }
 
 /** @param {import("../../ui/preact.js").ComponentChildren} item @param {number} index */
@@ -116,12 +116,12 @@ async function readAll(query, reading) {
   };
 }
 
-/** An archived product can't be read, so its address brings its SKU along. @param {{ productId: string, archivedSku: string | null }} props */
-export function Buyers({ productId, archivedSku }) {
+/** An archived product can't be read, so its address brings its name along. @param {{ productId: string, archivedName: string | null }} props */
+export function Buyers({ productId, archivedName }) {
   const products = texts("products");
   const load = useLoad(async () => {
-    if (archivedSku) {
-      return { name: archivedSku, back: [href("products", "retired"), products("retired")] };
+    if (archivedName) {
+      return { name: archivedName, back: [href("products", "retired"), products("retired")] };
     }
     const name = nameOf(await call("GET", "/products/{product_id}", { path: { product_id: productId } }));
     return { name, back: [href("products", productId), name] };

@@ -3,6 +3,8 @@
 
 import { toDecimal, toUnits } from "../../shared/amounts.js";
 import { pricedAt } from "../../shared/at-location.js";
+import { dropRepeated, parseTags } from "../../shared/facets.js";
+import { identityOfCategory } from "../../shared/identities.js";
 import { MAIN } from "../../ui/locations.js";
 import { parseUnits } from "../goods/units.js";
 
@@ -11,7 +13,7 @@ import { parseUnits } from "../goods/units.js";
 /**
  * @typedef {object} Edit
  * @property {string} field A field of a product, or `retired`.
- * @property {string} how `set`, or for an amount also `raise` and `lower`.
+ * @property {string} how `set`, or for an amount also `raise` and `lower`. For tags, `add` or `remove`.
  * @property {string | null} value The new value or the percentage. Null clears the field.
  * @property {string} location Where a price changes.
  * @property {boolean} [isLocal] Whether a sale price is only for that location.
@@ -25,6 +27,15 @@ function amountAfter(amount, { how, value, places }) {
   }
   const factor = 10000n + (how === "lower" ? -1n : 1n) * toUnits(String(value), 2);
   return toDecimal((toUnits(amount, places) * factor + 5000n) / 10000n, places);
+}
+
+/** @param {string[]} tags @param {Edit} edit */
+function tagsAfter(tags, { how, value }) {
+  const named = parseTags(value);
+  const keys = named.map(identityOfCategory);
+  return how === "add"
+    ? dropRepeated([...tags, ...named])
+    : tags.filter((tag) => !keys.includes(identityOfCategory(tag)));
 }
 
 /** Return the new values of a product, or null if the edit does not apply to it. @param {Product} product @param {Edit} edit @returns {Values | null} */
@@ -45,6 +56,10 @@ function valuesOf(product, edit) {
   }
   if (field === "cost") {
     return how === "set" || product.cost ? { cost: amountAfter(product.cost ?? "0", edit) } : null;
+  }
+  if (field === "tags") {
+    const tags = tagsAfter(product.tags ?? [], edit);
+    return { tags: tags.length > 0 ? tags : null };
   }
   if (field === "low_stock_at") {
     return product.tracked === false ? null : { low_stock_at: parseUnits(value ?? "", product) };

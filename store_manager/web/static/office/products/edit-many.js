@@ -1,5 +1,6 @@
 // Edits or retires the selected products by batches: a preview first, and a way back afterwards.
 
+import { writeTags } from "../../shared/facets.js";
 import { call, callOnce, newKey } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -7,7 +8,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { money, number } from "../../ui/formats.js";
 import { currentLocation, isChain, isLimited, locationName, MAIN, openLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useId, useState } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
@@ -15,7 +16,9 @@ import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
 import { explainProblem, listChanges, noteOf } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
-import { refreshCatalogue, useCatalogue } from "../goods/catalogue-copy.js";
+import { refreshCatalogue } from "../goods/catalogue-copy.js";
+import { FACETS } from "../goods/facets.js";
+import { NameField, TagsField } from "../goods/name-fields.js";
 import { showPrice, showUnits } from "../goods/units.js";
 import { MAX_SHOWN_ROWS, sendLines } from "../import/batches.js";
 import { useProgress } from "../import/progress.js";
@@ -129,7 +132,7 @@ function EditDialog({ selected, field, onClose }) {
 
   /** @param {Values} values */
   async function onSubmit(values) {
-    const how = AMOUNTS.includes(values.field) ? values.how : "set";
+    const how = waysOf(values.field).length > 1 ? values.how : "set";
     const value = values.value === null ? null : String(values.value);
     const isLocal = isLocalSale(values);
     const edit = {
@@ -151,7 +154,7 @@ function EditDialog({ selected, field, onClose }) {
     /** @type {any} */
     const sheet = { batch: "products", reference: REFERENCE, note: noteOf(title), key: newKey(), lines, begun: [] };
     const preview = await progress.run("previewing", (onProgress) => sendLines(sheet, { onProgress }));
-    const warning = isRetiring ? await readArchiveWarning([...selected]) : "";
+    const warning = isRetiring ? await readArchiveWarning(chosen, [...products.values()]) : "";
     setPlan({ edit, title, sheet, preview, warning });
   }
 
@@ -196,6 +199,14 @@ function EditDialog({ selected, field, onClose }) {
   );
 }
 
+/** Return the ways in which a field can change, the usual one first. @param {string} field */
+function waysOf(field) {
+  if (field === "tags") {
+    return ["add", "remove"];
+  }
+  return AMOUNTS.includes(field) ? ["set", "lower", ...(field === "sale_price" ? [] : ["raise"])] : ["set"];
+}
+
 const maySellLocally = () => isChain() && may("create_promotion");
 
 /** @param {Values} values */
@@ -215,24 +226,22 @@ function planLocalSale(products, edit, title) {
 /** @param {{ form: import("../../ui/form.js").FormState }} props */
 function EditFields({ form }) {
   const { field, how } = form.values;
-  const listId = useId();
-  const products = /** @type {Values[]} */ (useCatalogue().data);
   const fields = [
-    ...["category", "price", "sale_price"],
+    ...["category", "brand", "tags", "price", "sale_price"],
     ...(may("report_margins") ? ["cost", "supplier"] : []),
     ...(shop()?.tax_classes.length ? ["tax_class"] : []),
     "low_stock_at",
   ];
-  const ways = ["set", "lower", ...(field === "sale_price" ? [] : ["raise"])];
+  const ways = waysOf(field);
   const isLocal = isLocalSale(form.values);
-  const hint = field === "price" ? undefined : t(isLocal ? "hint_local" : `hint_${field}`);
+  const hint = field === "price" || field === "tags" ? undefined : t(isLocal ? "hint_local" : `hint_${field}`);
   /** @param {string} name */
-  const restart = (name) => (/** @type {{ currentTarget: HTMLInputElement }} */ event) =>
-    form.set({ how: "set", value: "", [name]: event.currentTarget.value });
+  const restart = (name) => (/** @type {{ currentTarget: HTMLInputElement }} */ event) => {
+    const chosen = event.currentTarget.value;
+    form.set({ how: waysOf(chosen)[0], value: "", [name]: chosen });
+  };
   /** @type {Record<string, Values>} */
   const inputs = {
-    category: { maxLength: 64, list: listId },
-    supplier: { maxLength: 200, list: listId },
     tax_class: { kind: "select", options: taxClassOptions() },
     low_stock_at: { kind: "whole" },
   };
@@ -240,7 +249,8 @@ function EditFields({ form }) {
     how === "set"
       ? { label: label(field), hint, ...(inputs[field] ?? { kind: "money", required: field === "price" || isLocal }) }
       : { label: t("percent"), kind: "percent", required: true, min: "0.01", max: how === "lower" ? 100 : 1000 };
-  const known = inputs[field]?.list ? [...new Set(products.map((product) => product[field]))].filter(Boolean) : [];
+  const shared = { key: `${field} ${how}`, name: "value" };
+  const typed = form.values.value;
   return [
     h(Field, {
       name: "field",
@@ -260,7 +270,7 @@ function EditFields({ form }) {
           ["all", t("everywhere")],
         ],
       }),
-    AMOUNTS.includes(field) &&
+    ways.length > 1 &&
       h(Field, {
         name: "how",
         label: t("how"),
@@ -268,12 +278,11 @@ function EditFields({ form }) {
         options: ways.map((way) => [way, t(field === "sale_price" && way === "lower" ? "below_price" : way)]),
         onInput: restart("how"),
       }),
-    h(Field, { key: `${field} ${how}`, name: "value", .../** @type {any} */ (input) }),
-    h(
-      "datalist",
-      { id: listId },
-      known.sort().map((value) => h("option", { value })),
-    ),
+    field === "tags"
+      ? h(TagsField, { ...shared, typed, required: true })
+      : FACETS.includes(field)
+        ? h(NameField, { ...shared, facet: field, label: label(field), hint, typed })
+        : h(Field, { ...shared, .../** @type {any} */ (input) }),
   ];
 }
 
@@ -389,6 +398,9 @@ function showValue(field, value, product) {
   if (AMOUNTS.includes(field)) {
     return product ? showPrice(value, product) : money(value);
   }
+  if (field === "tags") {
+    return writeTags(value);
+  }
   if (field === "tax_class") {
     return taxClassName(shop()?.tax_classes.find((one) => one.name === value) ?? { name: value, taxes: [] });
   }
@@ -399,6 +411,9 @@ function showValue(field, value, product) {
 function describeValue({ field, how, value }) {
   if (how === "set") {
     return showValue(field, value);
+  }
+  if (field === "tags") {
+    return `${how === "add" ? "+" : "−"} ${value}`;
   }
   return `${how === "lower" ? "−" : "+"}${label("percent", { value: number(value ?? 0) })}`;
 }

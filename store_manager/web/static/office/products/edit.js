@@ -17,6 +17,7 @@ import { changedNames, findConflicts, toBody, toForm, toMaps } from "./values.js
 
 const t = texts("products");
 const MAX_ATTEMPTS = 3;
+const GROUPING = ["category", "brand", "tags"];
 
 /** @param {{ product: Product, onSaved: () => void }} props */
 export function EditForm({ product, onSaved }) {
@@ -32,7 +33,10 @@ export function EditForm({ product, onSaved }) {
       return;
     }
     const names = changedNames(toForm(seen.current), form.values);
-    if (names.includes("category") && !(await confirmCategory(seen.current.sku, values.category))) {
+    const moves = Object.entries(toBody(values, product)).filter(
+      ([name]) => GROUPING.includes(name) && names.includes(name),
+    );
+    if (moves.length > 0 && !(await confirmMove(seen.current.sku, Object.fromEntries(moves)))) {
       return;
     }
     const saved = names.length ? await save(names, values) : seen.current;
@@ -85,11 +89,11 @@ export function EditForm({ product, onSaved }) {
   return h("div", { class: "long-form" }, h(Form, { form, submit: texts("ui")("save"), onSubmit }, fields));
 }
 
-/** Ask before a product leaves the category of a promotion. @param {string} sku @param {string | null} category */
-async function confirmCategory(sku, category) {
-  const request = { query: { preview: true }, body: { lines: [{ sku, category }] } };
+/** Ask before a product leaves a promotion with its category, its brand or a tag. @param {string} sku @param {Values} changes */
+async function confirmMove(sku, changes) {
+  const request = { query: { preview: true }, body: { lines: [{ sku, ...changes }] } };
   const preview = may("batch_products") ? await call("POST", "/batches/products", request) : null;
   const lost = preview?.lines[0].lost_promotions ?? [];
   const text = lost.map((name) => t("promotion_lost", { name })).join(" ");
-  return !text || confirm({ title: t("category_question"), text, action: t("change_category") });
+  return !text || confirm({ title: t("leave_question"), text, action: t("leave") });
 }

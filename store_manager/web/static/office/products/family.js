@@ -1,6 +1,7 @@
 // Creates all sizes and colours of a product by one batch, or adds some to a family. Each line expects that its SKU is
 // free, so it changes no other product.
 
+import { parseTags, writeTags } from "../../shared/facets.js";
 import { byOptions } from "../../shared/sizes.js";
 import { call, newKey, Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
@@ -11,13 +12,13 @@ import { returnTo } from "../../ui/list/address.js";
 import { loaded, useDebounced, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationName, worksAt } from "../../ui/locations.js";
 import { Notice, notify } from "../../ui/notice.js";
-import { h, useId, useMemo, useRef } from "../../ui/preact.js";
+import { h, useMemo, useRef } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { BATCH_TIMEOUT_MS, explainProblem, noteOf } from "../goods/batches.js";
 import { listAll } from "../goods/catalogue.js";
-import { categoriesOf, useCatalogue } from "../goods/catalogue-copy.js";
+import { useCatalogue } from "../goods/catalogue-copy.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { BATCH_LINES } from "../import/batches.js";
@@ -25,7 +26,7 @@ import { columns, RecordPage } from "../record.js";
 import { Section } from "../section.js";
 import { combine, keyOf, makeSkus, optionsOf, parseValues } from "./combinations.js";
 import { REFERENCE } from "./edits.js";
-import { ignoreEnter, minimumField, taxClassOptions } from "./fields.js";
+import { facetFields, ignoreEnter, minimumField, taxClassOptions } from "./fields.js";
 import { bookFirstUnits, originField } from "./first-units.js";
 import { showFamily } from "./list.js";
 import { LossWarning } from "./losses.js";
@@ -68,6 +69,8 @@ function initialValues(name, variants) {
     price: decimalInput(like.price),
     cost: decimalInput(like.cost),
     category: like.category ?? "",
+    brand: like.brand ?? "",
+    tags: writeTags(like.tags),
     supplier: like.supplier ?? "",
     tax_class: like.tax_class ?? "",
     tracked: like.tracked !== false,
@@ -104,7 +107,6 @@ function FamilyForm({ name, variants }) {
   const like = variants[0] ?? {};
   const catalogue = useCatalogue().data;
   const taken = useMemo(() => new Set(catalogue.map((product) => product.sku.toUpperCase())), [catalogue]);
-  const categories = useMemo(() => categoriesOf(catalogue), [catalogue]);
   const options = typedOptions(values);
   const isTooMany = options.reduce((count, option) => count * option.values.length, 1) > existing.length + BATCH_LINES;
   const offered = isTooMany ? [] : listMissing(values, existing, taken);
@@ -168,7 +170,6 @@ function FamilyForm({ name, variants }) {
     showFamily(family);
   }
 
-  const categoriesId = useId();
   const per = priceUnitOf(like);
   /** @param {string} field @param {Values} [more] */
   const shared = (field, more) => h(Field, { name: field, label: label(field), ...more });
@@ -205,14 +206,9 @@ function FamilyForm({ name, variants }) {
       "div",
       { class: "columns" },
       amount("price", { required: true }),
-      shared("category", { maxLength: 64, list: categoriesId }),
       Boolean(shop()?.tax_classes.length) && shared("tax_class", { kind: "select", options: taxClassOptions() }),
     ),
-    h(
-      "datalist",
-      { id: categoriesId },
-      categories.map((value) => h("option", { value })),
-    ),
+    facetFields(values),
     may("report_margins") && h("div", { class: "columns" }, amount("cost"), shared("supplier", { maxLength: 200 })),
     h(LossWarning, { values }),
     shared("tracked", { kind: "checkbox" }),
@@ -317,14 +313,15 @@ function variantFields({ key, text, sku, isChosen }, form, measured) {
  * @returns {Values}
  */
 function lineOf({ key, options, text, sku }, values, like, quantity) {
-  const { name, category, tax_class, cost, supplier, tracked } = values;
+  const { name, category, brand, tax_class, cost, supplier, tracked } = values;
   const { unit, price_per, description, open_price } = like;
   const low_stock_at = tracked ? parseUnits(values.low_stock_at ?? "", like) : null;
   const price = values[`price.${key}`] ?? values.price;
   const prices = Object.entries(like.prices ?? {}).filter(([location]) => worksAt(location));
   const given = {
     ...{ sku: values[`sku.${key}`] ?? sku, name: `${name}, ${text}`, family: name, options, price },
-    ...{ category, tax_class, cost, supplier, tracked, unit, price_per, description, low_stock_at, open_price },
+    ...{ category, brand, tax_class, cost, supplier, tracked, unit, price_per, description, low_stock_at, open_price },
+    tags: parseTags(values.tags).length > 0 ? parseTags(values.tags) : null,
     barcode: values[`barcode.${key}`],
     asks_for_note: like.asks_for_note || null,
     prices: prices.length > 0 && Number(price) === Number(like.price) ? Object.fromEntries(prices) : null,

@@ -8,7 +8,7 @@ import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { useCategories } from "../goods/catalogue-copy.js";
+import { NameField, TagsField } from "../goods/name-fields.js";
 import { COST_PLACES, parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { columns as recordColumns } from "../record.js";
 import { Section } from "../section.js";
@@ -28,8 +28,6 @@ const DEFAULT_MINIMUM = 10;
 
 /** @param {{ values: Values, measured: Measured & { pack_units?: number | null }, isNew: boolean }} props */
 export function ProductFields({ values, measured, isNew }) {
-  const categoriesId = useId();
-  const categories = useCategories().data;
   const suppliersId = useId();
   const suppliers = useLoad(
     async () => (may("report_margins") && may("list_suppliers") ? listSuppliers() : []),
@@ -65,12 +63,7 @@ export function ProductFields({ values, measured, isNew }) {
     isPack
       ? h(PackLossWarning, { values, baseId: values.pack_of, units: measured.pack_units ?? 0 })
       : h(LossWarning, { values }),
-    field("category", { maxLength: 64, list: categoriesId, placeholder: example(t("category_example")) }),
-    h(
-      "datalist",
-      { id: categoriesId },
-      categories.map((value) => h("option", { value })),
-    ),
+    facetFields(values, example(t("category_example"))),
     columns(
       field("barcode", { maxLength: 200, onKeyDown: ignoreEnter }),
       field("sku", {
@@ -171,6 +164,16 @@ export function ProductFields({ values, measured, isNew }) {
   return isNew
     ? recordColumns(h(Section, { title }, basics), [h(Section, { title: t("stock") }, stock), foldedCard])
     : [h(Section, { title }, basics, values.tracked && stock), foldedCard];
+}
+
+/** The fields for the category, the brand and the tags. @param {Values} values @param {string} [placeholder] */
+export function facetFields(values, placeholder) {
+  /** @param {"category" | "brand"} facet */
+  const field = (facet) => h(NameField, { facet, name: facet, label: t(facet), typed: values[facet], placeholder });
+  return [
+    h("div", { class: "columns" }, field("category"), field("brand")),
+    h(TagsField, { name: "tags", typed: values.tags }),
+  ];
 }
 
 /** The field for a product's minimum, which names the one that applies without it. @param {Measured} measured */

@@ -1,7 +1,7 @@
 // The list of products. It filters and sorts the whole catalogue, and reads the stock only for the rows that are drawn.
 
+import { OF_GOODS, testOf } from "../../shared/facets.js";
 import { familyKey } from "../../shared/families.js";
-import { plain } from "../../shared/plain-text.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
@@ -16,16 +16,18 @@ import { h, useMemo, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { categoriesOf, noteProducts, useCatalogue } from "../goods/catalogue-copy.js";
-import { CategoryRenaming } from "./category-renaming.js";
+import { namesAmong, noteProducts, useCatalogue } from "../goods/catalogue-copy.js";
+import { FACETS, labelOf } from "../goods/facets.js";
 import { marginCell, pricesCell, stockCell, thumbnail } from "./cells.js";
 import { familyUrl } from "./combinations.js";
 import { Selection } from "./edit-many.js";
+import { FacetRenaming } from "./facet-renaming.js";
 import { figuresAt, useStocks } from "./figures.js";
 import { foldVariants, matcherOf, variantsOf } from "./rows.js";
 
 /** @import { Column } from "../../ui/list/list.js" */
 /** @import { Product } from "../goods/catalogue.js" */
+/** @import { Facet } from "../goods/facets.js" */
 /** @import { Figure, Figures, Stocks } from "./figures.js" */
 /** @import { Row } from "./rows.js" */
 /** @typedef {import("../../ui/list/sorting.js").SortValue<Row>} SortValue */
@@ -49,8 +51,8 @@ export function List() {
     ),
     "newest",
   ];
-  const state = useListState({ search: "", category: "", sort: sorts, open: "" });
-  const { category, open } = state.values;
+  const state = useListState({ search: "", category: "", brand: "", tag: "", supplier: "", sort: sorts, open: "" });
+  const { category, brand, tag, supplier, open } = state.values;
   const search = state.values.search.trim();
   const { name: sort, isDescending } = readSort(state.values.sort);
   const catalogue = useCatalogue();
@@ -59,8 +61,8 @@ export function List() {
   // The server also finds other forms of a word or barcode, and products that the copy still lacks.
   const found = useLoad(() => findIds(state.words), [state.words]);
   const matching = useMemo(
-    () => filter(catalogue.data, search, category, found.data),
-    [catalogue.data, search, category, found.data],
+    () => filter(catalogue.data, search, { category, brand, tag, supplier }, found.data),
+    [catalogue.data, search, category, brand, tag, supplier, found.data],
   );
   const byName = useMemo(() => foldVariants(matching), [matching]);
   const rows = useMemo(
@@ -69,18 +71,23 @@ export function List() {
   );
   const needingStock = sort === "stock" ? matching : rows.slice(0, drawnCount).flatMap((row) => row.products);
   const stock = useStocks(stocks, needingStock, location);
-  const categories = useMemo(() => categoriesOf(catalogue.data), [catalogue.data]);
+  const names = useMemo(
+    () => Object.fromEntries(FACETS.map((facet) => [facet, namesAmong(facet, catalogue.data)])),
+    [catalogue.data],
+  );
   const isSorting = sort === "stock" && stock.isLoading;
   const isSearching = rows.length === 0 && (catalogue.isLoading || found.isLoading);
   const mayEdit = may("batch_products");
-  const [isRenaming, setRenaming] = useState(false);
-  const mayRename = category !== "" && may("rename_category") && !isLimited();
+  const [renamed, setRenamed] = useState(/** @type {(typeof OF_GOODS)[number][0] | null} */ (null));
+  const renamable = OF_GOODS.map(([facet]) => facet).filter(
+    (facet) => state.values[facet] !== "" && may(`rename_${facet}`) && !isLimited(),
+  );
 
   /** @param {string} name */
   async function followRenaming(name) {
     await catalogue.reload();
-    state.change({ category: name });
-    setRenaming(false);
+    state.change({ [String(renamed)]: name });
+    setRenamed(null);
   }
 
   return [
@@ -90,16 +97,15 @@ export function List() {
       h(
         ActionMenu,
         { name: texts("list")("actions") },
-        mayRename &&
-          h(
-            "button",
-            { type: "button", class: "quiet", onClick: () => setRenaming(true) },
-            texts("renaming")("category"),
-          ),
+        renamable.map((facet) =>
+          h("button", { type: "button", class: "quiet", onClick: () => setRenamed(facet) }, texts("renaming")(facet)),
+        ),
         mayEdit && h("a", { href: href("products", "edits") }, t("edits")),
         may("create_promotion") &&
           h("a", { href: `${href("promotions")}?status=kits` }, texts("promotions")("show_kits")),
-        may("restore_product") && may("list_changes") && h("a", { href: href("products", "retired") }, t("retired")),
+        may("restore_product") &&
+          may("list_retired_products") &&
+          h("a", { href: href("products", "retired") }, t("retired")),
       ),
       may("create_product") &&
         h("a", { class: selected.size > 0 ? "button quiet" : "button", href: href("products", "new") }, t("new")),
@@ -108,7 +114,7 @@ export function List() {
       label: t("title"),
       state,
       search: t("search"),
-      chips: [categoryChip(categories, state.bind("category")), h(LocationChip, null)],
+      chips: [...FACETS.map((facet) => facetChip(facet, names[facet], state.bind(facet))), h(LocationChip, null)],
       otherSorts: [["newest", t("newest")]],
       rows: {
         data: isSearching ? undefined : rows,
@@ -139,12 +145,13 @@ export function List() {
       noMatch: { title: t("no_match"), action: createWithBarcode(search) },
     }),
     h(Selection, { selected, onClear: () => select(new Set()), onChanged: catalogue.reload }),
-    isRenaming &&
-      h(CategoryRenaming, {
-        former: category,
-        categories,
+    renamed &&
+      h(FacetRenaming, {
+        facet: renamed,
+        former: state.values[renamed],
+        names: names[renamed],
         onRenamed: followRenaming,
-        onClose: () => setRenaming(false),
+        onClose: () => setRenamed(null),
       }),
   ];
 }
@@ -188,11 +195,13 @@ function columnsOf(figures) {
   return columns.filter((column) => column.sort !== "margin" || may("report_margins"));
 }
 
-/** @param {string[]} categories @param {{ value: string, initial: string, onChange: (value: string) => void }} choice */
-function categoryChip(categories, choice) {
-  const names = [...new Set([...categories, choice.value])].filter(Boolean);
-  const options = [["", t("all_categories")], ...names.map((name) => [name, name])];
-  return h(Chip, { label: t("category"), options, ...choice });
+/** A shop without brands gets no chip for them. @param {Facet} facet @param {string[]} inUse @param {{ value: string, initial: string, onChange: (value: string) => void }} choice */
+function facetChip(facet, inUse, choice) {
+  const names = [...new Set([...inUse, choice.value])].filter(Boolean);
+  const options = [["", texts("facets")(`any_${facet}`)], ...names.map((name) => [name, name])];
+  return (
+    (facet === "category" || names.length > 0) && h(Chip, { key: facet, label: labelOf(facet), options, ...choice })
+  );
 }
 
 /** @param {string} search */
@@ -205,13 +214,12 @@ async function findIds(search) {
   return new Set(idsOf(page.products));
 }
 
-/** @param {Product[]} products @param {string} search @param {string} category @param {Set<string>} [foundIds] */
-function filter(products, search, category, foundIds) {
+/** @param {Product[]} products @param {string} search @param {Record<Facet, string>} selection @param {Set<string>} [foundIds] */
+function filter(products, search, selection, foundIds) {
   const matches = matcherOf(search);
-  const wanted = plain(category);
+  const tests = FACETS.filter((facet) => selection[facet]).map((facet) => testOf(facet, selection[facet]));
   return products.filter(
-    (product) =>
-      (!wanted || plain(product.category) === wanted) && (matches(product) || foundIds?.has(product.product_id)),
+    (product) => tests.every((test) => test(product)) && (matches(product) || foundIds?.has(product.product_id)),
   );
 }
 

@@ -1,6 +1,7 @@
 // One product: its figures, what happens to it, and its form.
 
 import { pricedAt } from "../../shared/at-location.js";
+import { writeTags } from "../../shared/facets.js";
 import { call, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { number } from "../../ui/formats.js";
@@ -69,7 +70,7 @@ function ProductPage({ product, reload }) {
       title: nameOf(product),
       picture: photo.tile,
       marks: stock.data && stockMark(product, stock.data),
-      note: [`${t("sku")} ${product.sku}`, product.category].filter(Boolean).join(" · "),
+      note: [`${t("sku")} ${product.sku}`, product.category, product.brand].filter(Boolean).join(" · "),
       actions: [h(LocationSelect, null), isFresh && another],
       menu: [
         labels,
@@ -122,7 +123,8 @@ function menuOf(product) {
 function retirement(product) {
   const name = nameOf(product);
   async function run() {
-    const text = [t("retire_text"), await readArchiveWarning([product.product_id])].join(" ").trim();
+    const packs = await call("GET", "/products", { query: { pack_of: product.product_id } });
+    const text = [t("retire_text"), await readArchiveWarning([product], packs.products)].join(" ").trim();
     const question = { title: t("retire_question", { name }), text, action: t("retire") };
     if (await confirm({ ...question, isDanger: true })) {
       await call("DELETE", "/products/{product_id}", { path: { product_id: product.product_id } });
@@ -162,7 +164,7 @@ const soldOf = (product, { units, days, isComplete }) => ({
 });
 
 /** What a role sees that may not change the product. @param {Product} product */
-const facts = ({ sku, category, barcode, description }) =>
+const facts = ({ sku, category, brand, tags, barcode, description }) =>
   h(
     Section,
     { title: records("details") },
@@ -170,6 +172,8 @@ const facts = ({ sku, category, barcode, description }) =>
       [t("sku"), sku],
       [t("barcode"), barcode],
       [t("category"), category],
+      [t("brand"), brand],
+      [t("tags"), writeTags(tags)],
       [t("description"), description],
     ]),
   );

@@ -48,7 +48,8 @@ function PackForm({ base }) {
   async function onSubmit({ pack_units, price, barcode, name: typed }) {
     const name = typed ?? t("pack_name", { name: nameOf(base), units: pack_units });
     const sku = barcode ?? makeSku(name, skuEnding);
-    const body = { sku, name, price, barcode, category: base.category, pack_of: base.product_id, pack_units };
+    const { category, brand, tags } = base;
+    const body = { sku, name, price, barcode, category, brand, tags, pack_of: base.product_id, pack_units };
     const { product_id } = await callOnce("POST", "/products", { body });
     notify(t("created", { name }));
     location.replace(href("products", product_id));

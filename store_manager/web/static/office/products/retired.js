@@ -1,6 +1,5 @@
-// The retired products. Only the list of changes knows them, for 400 days.
+// The retired products, the latest first.
 
-import { hasWords } from "../../shared/plain-text.js";
 import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -8,26 +7,22 @@ import { useListState } from "../../ui/list/address.js";
 import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
-import { h, useRef } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { nameOf } from "../goods/catalogue.js";
 import { maySeeBuyers } from "./buyers.js";
 
 const t = texts("products");
 
 export function Retired() {
-  /** The newest change of each product tells whether it is still retired. */
-  const newest = useRef(new Map()).current;
   const state = useListState({ search: "" });
   const pages = usePages(
     async (cursor) => {
-      const { changes, next } = await call("GET", "/changes", { query: { kind: "PRODUCT", cursor, limit: 100 } });
-      for (const change of changes.filter((one) => !newest.has(one.id)).reverse()) {
-        newest.set(change.id, change.at);
-      }
-      const retired = changes.filter((one) => one.action === "RETIRED" && newest.get(one.id) === one.at);
-      return { rows: retired.filter((one) => hasWords(state.words, [one.label])), next };
+      const query = { search: state.words || undefined, cursor, limit: 50 };
+      const { products, next } = await call("GET", "/products/retired", { query });
+      return { rows: products, next };
     },
     [state.words],
   );
@@ -46,24 +41,24 @@ export function Retired() {
       state,
       search: t("find_retired"),
       rows: pages,
-      keyOf: (change) => change.id,
+      keyOf: (product) => product.product_id,
       empty: h(Empty, { title: t("none_retired") }),
       columns: [
-        { title: t("sku"), cell: (change) => change.label },
-        { title: t("retired_at"), place: "note", cell: (change) => dateTime(change.at) },
-        { title: t("retired_by"), cell: (change) => signedBy(change.by) },
+        { title: t("name"), isLong: true, cell: nameOf, note: (product) => product.sku },
+        { title: t("retired_at"), place: "note", cell: (product) => dateTime(product.updated_at) },
+        { title: t("retired_by"), cell: (product) => signedBy(product.updated_by) },
         maySeeBuyers() && {
           title: texts("buyers")("buyers"),
           place: "action",
-          cell: ({ id, label }) => {
-            const address = `${href("products", id, "buyers")}?archived=${encodeURIComponent(label ?? id)}`;
+          cell: (product) => {
+            const address = `${href("products", product.pack_of ?? product.product_id, "buyers")}?archived=${encodeURIComponent(nameOf(product))}`;
             return h(Action, { run: () => location.assign(address), class: "bare" }, texts("buyers")("buyers"));
           },
         },
         {
           title: t("restore"),
           place: "action",
-          cell: (change) => h(Action, { run: () => restore(change.id), class: "bare" }, t("restore")),
+          cell: (product) => h(Action, { run: () => restore(product.product_id), class: "bare" }, t("restore")),
         },
       ],
     }),

@@ -17,10 +17,10 @@ export function matcherOf(search) {
   return (/** @type {Product} */ product) =>
     words.every((word) => {
       if (!searchTexts.has(product)) {
-        const { family, sku, barcode, barcodes, category, supplier } = product;
+        const { family, sku, barcode, barcodes, category, brand, tags, supplier } = product;
         searchTexts.set(
           product,
-          plain([nameOf(product), family, sku, barcode, barcodes, category, supplier].join(" ")),
+          plain([nameOf(product), family, sku, barcode, barcodes, category, brand, tags, supplier].join(" ")),
         );
       }
       return searchTexts.get(product)?.includes(word);

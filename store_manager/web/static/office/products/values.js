@@ -1,5 +1,6 @@
 // Converts between a product and the content of its form, and finds what two people changed.
 
+import { parseTags, writeTags } from "../../shared/facets.js";
 import { decimalInput, fromShopClock, shopClock } from "../../ui/formats.js";
 import { allLocations } from "../../ui/locations.js";
 import { parseUnits, unitsInput } from "../goods/units.js";
@@ -12,6 +13,7 @@ const TEXTS = /** @type {const} */ ([
   "sku",
   "barcode",
   "category",
+  "brand",
   "description",
   "tax_class",
   "family",
@@ -43,6 +45,7 @@ export const toForm = (product) => ({
   pack_of: product.pack_of ?? "",
   open_price: Boolean(product.open_price),
   asks_for_note: Boolean(product.asks_for_note),
+  tags: writeTags(product.tags),
   barcodes: (product.barcodes ?? []).join("\n"),
   options: Object.entries(product.options ?? {})
     .map((option) => option.join(": "))
@@ -59,6 +62,7 @@ export const toBody = (values, product) => ({
   tracked: values.tracked,
   open_price: values.open_price,
   asks_for_note: values.asks_for_note || null,
+  tags: parseTags(values.tags).length > 0 ? parseTags(values.tags) : null,
   barcodes: values.barcodes ? values.barcodes.split(/\s*[\n,;]\s*/).filter(Boolean) : null,
   options: parseOptions(values.options),
 });

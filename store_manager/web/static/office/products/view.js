@@ -28,7 +28,7 @@ export function View({ parts: [part, page], query }) {
     return h(Retired, null);
   }
   if (page === "buyers") {
-    return h(Buyers, { key: part, productId: part, archivedSku: query.get("archived") });
+    return h(Buyers, { key: part, productId: part, archivedName: query.get("archived") });
   }
   return part ? h(OneProduct, { key: part, productId: part }) : h(List, null);
 }

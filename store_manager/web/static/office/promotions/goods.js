@@ -1,12 +1,15 @@
-// The goods of a promotion: what is chosen, and the dialog that chooses categories, families and products.
+// The goods of a promotion: what is chosen, and the dialog that chooses categories, brands, tags, families and products.
 
+import { OF_GOODS } from "../../shared/facets.js";
+import { identityOfCategory } from "../../shared/identities.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
+import { SearchField } from "../../ui/form.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
-import { useCategories } from "../goods/catalogue-copy.js";
+import { useNames } from "../goods/facets.js";
 import { Picker } from "../goods/picker.js";
 import { countNamed } from "./sorts.js";
 import { productName, productNames } from "./words.js";
@@ -18,7 +21,7 @@ import { productName, productNames } from "./words.js";
 
 const t = texts("promotions");
 
-const LISTS = /** @type {const} */ (["categories", "families", "products"]);
+const LISTS = /** @type {const} */ (["categories", "brands", "tags", "families", "products"]);
 
 /** @param {Goods} goods @param {keyof Goods} list @param {string} one @param {boolean} isChosen */
 const withChoice = (goods, list, one, isChosen) => ({
@@ -45,9 +48,35 @@ export function Chosen({ goods, onChange, children }) {
   return h("div", { class: "goods-list" }, countNamed(goods) ? chips : all, children);
 }
 
+/** A checkbox for each name of a facet. Of more than 100, people search some. @param {GoodsProps & { of: (typeof OF_GOODS)[number] }} props */
+function NameChoices({ of: [facet, list], goods, onChange }) {
+  const [search, setSearch] = useState("");
+  const { names, isLong, error } = useNames(facet, search);
+  const title = texts("facets")(list);
+
+  /** @param {string} name */
+  function drawName(name) {
+    const known = goods[list].find((one) => identityOfCategory(one) === identityOfCategory(name));
+    const onInput = () => onChange(withChoice(goods, list, known ?? name, !known));
+    return h("label", { key: name }, h("input", { type: "checkbox", checked: Boolean(known), onInput }), name);
+  }
+
+  const label = texts("facets")("find", { names: title.toLowerCase() });
+  return [
+    (names.length > 0 || isLong) &&
+      h(
+        "fieldset",
+        { class: "field" },
+        h("legend", null, title),
+        isLong && h(SearchField, { label, value: search, onInput: setSearch }),
+        h("div", { class: "choices category-choices" }, names.map(drawName)),
+      ),
+    Boolean(error) && h(Notice, { kind: "bad" }, explain(error)),
+  ];
+}
+
 /** @param {GoodsProps & { onClose: () => void }} props */
 export function GoodsDialog({ goods, onChange, onClose }) {
-  const categories = useCategories();
   const [variant, setVariant] = useState(/** @type {Product | null} */ (null));
 
   /** @param {Product} product */
@@ -63,27 +92,13 @@ export function GoodsDialog({ goods, onChange, onClose }) {
     setVariant(null);
   }
 
-  /** @param {string} name */
-  function drawCategory(name) {
-    const known = goods.categories.find((one) => one.toLowerCase() === name.toLowerCase());
-    const onInput = () => onChange(withChoice(goods, "categories", known ?? name, !known));
-    return h("label", { key: name }, h("input", { type: "checkbox", checked: Boolean(known), onInput }), name);
-  }
-
   return h(
     Dialog,
     { title: t("choose_goods"), onClose },
     h(
       "div",
       { class: "stack" },
-      categories.data.length > 0 &&
-        h(
-          "fieldset",
-          { class: "field" },
-          h("legend", null, t("categories")),
-          h("div", { class: "choices category-choices" }, categories.data.map(drawCategory)),
-        ),
-      Boolean(categories.error) && h(Notice, { kind: "bad" }, explain(categories.error)),
+      OF_GOODS.map((of) => h(NameChoices, { key: of[0], of, goods, onChange })),
       h(Picker, { onPick, takesPacks: true }),
       variant &&
         h(

@@ -3,7 +3,7 @@
 /**
  * @typedef {"each" | "multi" | "get" | "bundle" | "kit" | "spend" | "quantity" | "trade"} Sort
  * @typedef {{ from: number, percent: number | null, price: string | null }} Step
- * @typedef {{ categories: string[], families: string[], products: string[] }} Goods With three empty lists, all goods.
+ * @typedef {{ categories: string[], brands: string[], tags: string[], families: string[], products: string[] }} Goods With empty lists, all goods.
  * @typedef {Goods & { count: number, isReduced: boolean }} Part `count` has a meaning only in a group.
  *
  * @typedef {object} Deal What a promotion does, without its name, dates, locations and code.
@@ -29,13 +29,19 @@ export const SORTS = ["each", "multi", "get", "bundle", "kit", "quantity", "trad
 export const hasTiers = (sort) => sort === "quantity" || sort === "trade";
 
 /** @type {Goods} */
-export const ALL_GOODS = { categories: [], families: [], products: [] };
+export const ALL_GOODS = { categories: [], brands: [], tags: [], families: [], products: [] };
 
 /** @param {Goods} goods @returns {Goods} */
-export const goodsOf = ({ categories, families, products }) => ({ categories, families, products });
+export const goodsOf = ({ categories, brands, tags, families, products }) => ({
+  categories,
+  brands,
+  tags,
+  families,
+  products,
+});
 
 /** @param {Goods} goods */
-export const countNamed = ({ categories, families, products }) => categories.length + families.length + products.length;
+export const countNamed = (goods) => Object.values(goodsOf(goods)).flat().length;
 
 /** Return the parts with which a sort begins. @param {Sort} sort @param {Goods} goods @returns {Part[]} */
 export function firstParts(sort, goods) {

@@ -41,9 +41,9 @@ export const productName = (id) => productNames.get(id) ?? t(archivedIds.has(id)
 const join = (names, type = "conjunction") => new Intl.ListFormat(language, { type }).format(names);
 
 /** @param {Goods} goods @param {"conjunction" | "disjunction"} [type] */
-function nameGoods({ categories, families, products }, type) {
+function nameGoods({ categories, brands, tags, families, products }, type) {
   const named = products.length > MAX_NAMED ? [t("products", { count: products.length })] : products.map(productName);
-  return join([...categories, ...families, ...named], type);
+  return join([...categories, ...brands, ...tags, ...families, ...named], type);
 }
 
 /** @param {Part[]} parts */

@@ -40,8 +40,9 @@ async function findProducts(text) {
   // The store also finds the beginning of a code, but 40 or 4.00 does not mean every barcode that begins with 400.
   const isLikelyAmount = isWrittenAsMoney(text) || /^\d{1,4}$/.test(text);
   return (page?.products ?? []).filter(
-    ({ name, category, options, sku, supplier_sku }) =>
-      !isLikelyAmount || haveNumber([name, category, ...Object.values(options ?? {}), sku, supplier_sku], text),
+    ({ name, category, brand, tags, options, sku, supplier_sku }) =>
+      !isLikelyAmount ||
+      haveNumber([name, category, brand, ...(tags ?? []), ...Object.values(options ?? {}), sku, supplier_sku], text),
   );
 }
 

@@ -3,9 +3,10 @@
 // The units with the same barred offers form a pool. The names of their goods get the pool's number, and an offer names
 // its goods in each pool that may have it.
 
+import { namesOf } from "../../shared/facets.js";
 import { identityOf, identityOfCategory } from "../../shared/identities.js";
 import { isUneven, price } from "./pricing.js";
-import { offersOf, savingsOf } from "./promotions.js";
+import { keysOf, keysOfProduct, offersOf, savingsOf } from "./promotions.js";
 
 /**
  * @import {Goods, Named, Offer, Promotion, Saving} from "./promotions.js"
@@ -22,18 +23,11 @@ export function asOffer(promotion, places) {
   return /** @type {Offer} */ ({ ...offer, promotion });
 }
 
-/** @param {Named} named */
-const takesAll = ({ categories, families, products }) => categories.length + families.length + products.length === 0;
-
 /** Tell whether a promotion is for these goods. @param {Promotion} promotion @param {Goods} goods */
-const fits = (promotion, { product_id, category, family }) =>
-  (promotion.kind === "group" ? promotion.parts : [promotion]).some(
-    (part) =>
-      takesAll(part) ||
-      part.products.includes(product_id) ||
-      (category && part.categories.some((name) => identityOfCategory(name) === identityOfCategory(category))) ||
-      (family && part.families.some((name) => identityOf(name) === identityOf(family))),
-  );
+const fits = (promotion, goods) =>
+  (promotion.kind === "group" ? promotion.parts : [promotion])
+    .map(keysOf)
+    .some((keys) => keys.length === 0 || keysOfProduct(goods).some((key) => keys.includes(key)));
 
 /**
  * Return the units with only those barred offers that fit them. A line stays whole if that makes its units alike.
@@ -43,9 +37,8 @@ function join(allUnits, offers) {
   /** @type {Map<string, Units>} */
   const joined = new Map();
   for (const { index, line, barred: all } of allUnits) {
-    const { category, family } = line.product;
     const barred = all.filter((at) => offers[at] && fits(offers[at].promotion, line.product));
-    const names = [identityOfCategory(category ?? ""), identityOf(family ?? "")];
+    const names = keysOfProduct(line.product).slice().sort();
     const key = JSON.stringify([index, barred, names, String(line.regularPrice)]);
     const quantity = line.quantity + (joined.get(key)?.line.quantity ?? 0);
     joined.set(key, { index, line: { ...line, quantity }, barred });
@@ -61,7 +54,9 @@ function confine(promotion, pools, goods) {
   const mark = (/** @type {string[]} */ names) => pools.flatMap((pool) => names.map((name) => inPool(pool, name)));
   const allCategories = [...new Set(goods.map(({ category }) => identityOfCategory(category ?? "")))];
   const rename = (/** @type {Named} */ named) => ({
-    categories: mark(takesAll(named) ? allCategories : named.categories.map(identityOfCategory)),
+    categories: mark(keysOf(named).length === 0 ? allCategories : named.categories.map(identityOfCategory)),
+    brands: mark((named.brands ?? []).map(identityOfCategory)),
+    tags: mark((named.tags ?? []).map(identityOfCategory)),
     families: mark(named.families.map(identityOf)),
     products: mark(named.products),
   });
@@ -80,10 +75,12 @@ export function findSavings(allUnits, offers, { lines, discounts, terms, places 
   const pools = [...new Set(joined.map(({ barred }) => barred.join()))];
   const goods = joined.map(({ line, barred }) => {
     const pool = pools.indexOf(barred.join());
-    const { product_id, category, family } = line.product;
+    const { product_id, category, brand, family } = line.product;
     const names = {
       product_id: inPool(pool, product_id),
       category: inPool(pool, identityOfCategory(category ?? "")),
+      brand: brand && inPool(pool, identityOfCategory(brand)),
+      tags: namesOf("tag", line.product).map((tag) => inPool(pool, identityOfCategory(tag))),
       family: family && inPool(pool, identityOf(family)),
     };
     return { ...line, product: { ...line.product, ...names } };

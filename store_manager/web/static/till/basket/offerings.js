@@ -5,7 +5,7 @@ import { sum, toUnits } from "../../shared/amounts.js";
 import { identityOfCategory } from "../../shared/identities.js";
 import { asOffer, findSavings } from "./barred-offers.js";
 import { price } from "./pricing.js";
-import { checkCode, offersOf } from "./promotions.js";
+import { checkCode, keysOf, offersOf } from "./promotions.js";
 import { promisedSavings } from "./quoted.js";
 import { share } from "./shares.js";
 
@@ -20,7 +20,7 @@ import { share } from "./shares.js";
 const termsOf = (one) =>
   JSON.stringify([
     [one.promotion_id, one.kind, one.percent, one.amount, one.price, one.minimum, one.discounted, one.steps],
-    [one.parts, one.categories, one.families, one.products, one.exclusion_group, Boolean(one.barcode)],
+    [one.parts?.map((part) => [part.count, keysOf(part)]), keysOf(one), one.exclusion_group, Boolean(one.barcode)],
   ]);
 
 /** @param {Promotion} promotion */
@@ -89,7 +89,7 @@ function split(lines, { offers, todays, isQuoted, present, promise }, sale) {
     const quoted = shares.map(({ quoteLine, units }) => {
       const terms = promise?.quote.line_terms?.[quoteLine];
       const asQuoted = terms && {
-        product: { ...product, category: terms.category, family: terms.family },
+        product: { ...product, category: terms.category, brand: terms.brand, tags: terms.tags, family: terms.family },
         regularPrice: terms.regular_price ? toUnits(terms.regular_price, sale.places) : line.unitPrice,
       };
       const then = { ...line, ...asQuoted, quantity: units };

@@ -2,14 +2,16 @@
 // rules; a test compares the two.
 
 import { max, sum, toDecimal, toUnits } from "../../shared/amounts.js";
+import { namesOf, OF_GOODS } from "../../shared/facets.js";
 import { identityOf, identityOfCategory } from "../../shared/identities.js";
 import { choose } from "./best-offers.js";
 import { Budget, compare, countForSteps, listContenders, matching, saveByStep } from "./contenders.js";
 import { divide, HUNDRED_PERCENT, rateOf } from "./shares.js";
 
 /**
- * @typedef {{product_id: string, category?: string | null, family?: string | null, unit?: string | null, pack_of?: string | null | undefined}} Goods
- * @typedef {{categories: string[], families: string[], products: string[]}} Named
+ * @typedef {{product_id: string, category?: string | null, brand?: string | null, tags?: string[] | null, family?: string | null, unit?: string | null, pack_of?: string | null | undefined}} Goods
+ * @typedef {{categories: string[], brands?: string[], tags?: string[], families: string[], products: string[]}} Named
+ *   What an older till has stored lacks `brands` and `tags`.
  *
  * @typedef {object} Terms
  * @property {string} promotion_id
@@ -56,12 +58,27 @@ const prepared = new WeakMap();
 /** Each scan prices all lines again, and normalizing their names is the slowest part. @type {WeakMap<Goods, string[]>} */
 const keysOfGoods = new WeakMap();
 
-/** @param {Named} named */
-const keysOf = ({ categories, families, products }) => [
-  ...categories.map((name) => `c${identityOfCategory(name)}`),
-  ...families.map((name) => `f${identityOf(name)}`),
-  ...products.map((id) => `p${id}`),
+/** Return the compared forms of the goods that a promotion or a part names. @param {Named} named */
+export const keysOf = (named) => [
+  ...OF_GOODS.flatMap(([facet, list]) => (named[list] ?? []).map((name) => facet[0] + identityOfCategory(name))),
+  ...named.families.map((name) => `f${identityOf(name)}`),
+  ...named.products.map((id) => `p${id}`),
 ];
+
+/** Return the compared forms of what a product belongs to. @param {Goods} product */
+export function keysOfProduct(product) {
+  const keys =
+    keysOfGoods.get(product) ??
+    keysOf({
+      categories: namesOf("category", product),
+      brands: namesOf("brand", product),
+      tags: namesOf("tag", product),
+      families: product.family ? [product.family] : [],
+      products: [product.product_id],
+    });
+  keysOfGoods.set(product, keys);
+  return keys;
+}
 
 /** @param {string} typed */
 const cleanCode = (typed) => identityOfCategory(typed).replaceAll(" ", "");
@@ -174,11 +191,8 @@ function rowsOf({ product, quantity: sold, unitPrice, regularPrice = 0n, pricePe
   if (!product || !sold) {
     return [];
   }
-  const { product_id, category, family, unit, pack_of } = product;
-  const keys =
-    keysOfGoods.get(product) ??
-    keysOf({ categories: category ? [category] : [], families: family ? [family] : [], products: [product_id] });
-  keysOfGoods.set(product, keys);
+  const { product_id, unit, pack_of } = product;
+  const keys = keysOfProduct(product);
   const isPiece = !unit && per === 1;
   const quantity = BigInt(sold);
   const pricePer = BigInt(per);

@@ -9,7 +9,7 @@ const DAY_MS = 24 * 3600 * 1000;
 const MAX_CHECKED = 100;
 const MAX_LOOK_UPS = 4;
 /** Grows when the till keeps more of a product. An older copy, such as that of 1.0.0, is then read again. */
-const FORMAT = 4;
+const FORMAT = 5;
 
 export class CatalogueCopy {
   catalogue;

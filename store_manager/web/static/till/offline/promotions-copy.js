@@ -2,6 +2,7 @@
 //
 // Invariant: baskets are priced with `inUse`, which only `renew` changes. So no total moves without the till knowing.
 
+import { OF_GOODS } from "../../shared/facets.js";
 import { call, serverNow } from "../../ui/api.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
@@ -11,7 +12,13 @@ import { problemOf } from "../basket/promotions.js";
 /** @typedef {import("../basket/basket.js").Campaign["promotions"]} Promotions */
 
 /** @param {Promotions[number]} promotion */
-const categoriesOf = (promotion) => [promotion, ...promotion.parts].flatMap((goods) => goods.categories);
+const namesIn = (promotion) =>
+  [promotion, ...promotion.parts].flatMap((goods) =>
+    OF_GOODS.flatMap(([facet, list]) => (goods[list] ?? []).map((name) => `${facet} ${name}`)),
+  );
+
+/** An older page was not given the promotions by brand or tag, so its copy is read again. */
+const FORMAT = 2;
 
 export class PromotionsCopy {
   /** @type {Promotions} */
@@ -34,8 +41,8 @@ export class PromotionsCopy {
   async open() {
     const stored = await this.#table.get("promotions");
     if (stored) {
-      const { promotions, shop_version } = JSON.parse(stored);
-      [this.all, this.#shopVersion] = [promotions, shop_version];
+      const { promotions, shop_version, format } = JSON.parse(stored);
+      [this.all, this.#shopVersion] = [promotions, format === FORMAT ? shop_version : -1];
     }
     this.renew();
   }
@@ -58,20 +65,18 @@ export class PromotionsCopy {
     if (result && !isSame && (await this.#fitsProducts(result.promotions))) {
       [this.all, this.#shopVersion] = [result.promotions, result.shop_version];
       // A disk that refuses this refuses the catalogue too, and the till says so.
-      await this.#table.update("promotions", () => JSON.stringify(result)).catch(() => {});
+      await this.#table.update("promotions", () => JSON.stringify({ ...result, format: FORMAT })).catch(() => {});
     }
   }
 
   /**
-   * Tell whether the products have the names that new promotions use. A category that a promotion has lost may have
+   * Tell whether the products have the names that new promotions use. A name that a promotion has lost may have
    * been renamed, so the products are read first. A till that goes offline meanwhile keeps the former promotions.
    * @param {Promotions} promotions
    */
   async #fitsProducts(promotions) {
-    const named = new Map(promotions.map((one) => [one.promotion_id, categoriesOf(one)]));
-    if (
-      !this.all.some((one) => categoriesOf(one).some((name) => named.get(one.promotion_id)?.includes(name) === false))
-    ) {
+    const named = new Map(promotions.map((one) => [one.promotion_id, namesIn(one)]));
+    if (!this.all.some((one) => namesIn(one).some((name) => named.get(one.promotion_id)?.includes(name) === false))) {
       return true;
     }
     await this.#refreshProducts(); // this may join a reading that began before the renaming

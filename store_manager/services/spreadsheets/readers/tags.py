@@ -1,0 +1,35 @@
+"""Reads the tags of a product. A list of tags replaces those of the product, and a column such as Author adds one."""
+
+from __future__ import annotations
+
+from itertools import batched
+from typing import TYPE_CHECKING
+
+from store_manager.models.batches import MAX_LINES
+from store_manager.services.shop.facets import TAG, drop_repeated
+from store_manager.services.text import tag_lists
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.services.spreadsheets.options import Target
+    from store_manager.services.spreadsheets.readers.rows import Row
+
+LISTED, ADDED = FIELDS = "tags", "added_tag"
+
+
+def read(row: Row, field: str) -> list[str]:
+    """Return the tags in all columns of one of the `FIELDS`."""
+    return [tag for text in row.get_all(field) for tag in tag_lists.split(text or "", at_commas=field == LISTED)]
+
+
+def keep_stored(rows: Iterator[Row], target: Target) -> Iterator[Row]:
+    """Yield the rows of a file that only adds tags, each with the tags that its product has already."""
+    for some in batched(rows, MAX_LINES, strict=False):  # their products are read together
+        tagged = [row for row in some if {"sku", "tags"} <= row.values.keys() and not row.line.refused]
+        found = target.find_products([{"sku": row.values["sku"]} for row in tagged])
+        restored = target.find_restored([row.values for row, one in zip(tagged, found, strict=True) if one is None])
+        for row, on_sale in zip(tagged, found, strict=True):
+            if product := on_sale or restored.get(row.values["sku"]):
+                row.values["tags"] = drop_repeated([*TAG.names_of(product), *row.values["tags"]])
+        yield from some
