@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import chunks, shared_writes
-from store_manager.database.queries import param, params, prepare
+from store_manager.database.queries import param, prepare
 from store_manager.models.expiries import LABEL_KEPT, LISTED_AFTER_EXPIRY, ExpiryListing, ReducedLabel
 
 if TYPE_CHECKING:
@@ -27,7 +27,6 @@ _LIST = prepare(ExpiryListing.objects.ttl(param()).insert())
 _LISTED = prepare(
     ExpiryListing.objects.filter(location=param(), monday__in=param("mondays")).only(["product_id"]).limit(None)
 )
-_FIND_LISTED = prepare(ExpiryListing.objects.filter(**params("location", "monday", "product_id")), at_start=False)
 
 _LABELS = ReducedLabel.objects.filter(location=param())
 _INSERT_LABEL = prepare(ReducedLabel.objects.ttl(param()).insert())
@@ -38,7 +37,8 @@ _WITHDRAW = prepare(_ONE_LABEL.update(withdrawn_at=param()))
 _NOTE_USE = prepare(_ONE_LABEL.update(uses__update={param("order_id"): param("units")}))
 
 
-def _monday_of(day: date) -> date:
+def monday_of(day: date) -> date:
+    """Return the first day of the week under which a day is listed."""
     return day - timedelta(days=day.weekday())
 
 
@@ -53,7 +53,7 @@ def add_to_listing(place: StockPlace, days: Iterable[date]) -> None:
 
     Consistency: the write level. Idempotent. Partitions: (location, monday) of each week.
     """
-    mondays = {_monday_of(max(day, clocks.now().date())) for day in days}
+    mondays = {monday_of(max(day, clocks.now().date())) for day in days}
     shared_writes.send(
         _LIST.part(
             ExpiryListing(location=place.location, monday=monday, product_id=place.product_id),
@@ -63,20 +63,12 @@ def add_to_listing(place: StockPlace, days: Iterable[date]) -> None:
     )
 
 
-def is_listed(place: StockPlace, day: date) -> bool:
-    """Tell whether a stock is listed under the week of a day.
-
-    Consistency: the read level. Idempotent. Partition: (location, monday).
-    """
-    return _FIND_LISTED.one(location=place.location, monday=_monday_of(day), product_id=place.product_id) is not None
-
-
 def list_products(location: str, first_day: date, last_day: date) -> set[UUID]:
     """Return the products that are listed under the weeks of these days and of those between them.
 
     Consistency: the read level. Idempotent. Partitions: (location, monday) of each week, by one statement.
     """
-    first = _monday_of(first_day)
+    first = monday_of(first_day)
     mondays = [first + number * WEEK for number in range((last_day - first) // WEEK + 1)]
     return {row["product_id"] for row in _LISTED.rows(location=location, mondays=mondays)}
 

@@ -118,6 +118,7 @@ _SLICE = prepare(
 )
 
 _HEAD_COLUMNS = (
+    "expiries",
     "product_id",
     "branch",
     "branch_product_id",

@@ -46,7 +46,7 @@ _INSERT = prepare(Stock.objects.if_not_exists().insert())
 _CHANGE = prepare(
     _HEAD.iff(version=param(), drained=param()).update(
         **params("on_hand", "reserved", "version", "updated_at", "drained", "value", "counted"),
-        **params("missing", "sold_ahead", "flows", "lost_at"),
+        **params("missing", "sold_ahead", "flows", "lost_at", "expiries"),
     )
 )
 
@@ -190,7 +190,7 @@ def _write_head(before: Stock | None, after: Stock) -> BatchPart:
     counted = UNSET_VALUE if after.counted == before.counted else after.counted
     others = {
         name: UNSET_VALUE if (getattr(after, name) or None) == (getattr(before, name) or None) else getattr(after, name)
-        for name in ("missing", "sold_ahead", "flows", "lost_at")
+        for name in ("missing", "sold_ahead", "flows", "lost_at", "expiries")
     }
     return _CHANGE.part(
         after, if_version=before.version, if_drained=before.drained, value=value, counted=counted, **others

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import VersionedModel
+from store_manager.models.expiries import Expiries
 from store_manager.models.exposure import hidden, shown, staff_name
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.orders import number_of
@@ -28,6 +29,7 @@ from store_manager.money import ZERO
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import date
     from decimal import Decimal
     from uuid import UUID
 
@@ -89,6 +91,7 @@ class ConsignmentRow(VersionedModel):
 
     __table_name__ = "consignments"
     __written_by__ = "store_manager.services.purchasing.steps"
+    __keeps_null__ = frozenset({"expiries"})
 
     consignment_id = hidden(columns.UUID(partition_key=True))
     step = shown(columns.SmallInt(primary_key=True), "The step's number, from 1", example=2)
@@ -141,6 +144,8 @@ class ConsignmentRow(VersionedModel):
     requested = shown(columns.BigInt(), "Units that were to leave the stock; more than `quantity` if it was short")
     free = shown(columns.BigInt(), "How many of the units cost nothing; null if none", example=2)
     damaged = shown(columns.BigInt(), "Further units that came damaged, and are in no stock; null if none", example=1)
+    expiries: columns.List[tuple[date | None, int]] = hidden(Expiries())
+    """The days of the units that arrive, or that a transfer sends."""
     unit_cost = hidden(UnitCost())
     freight = shown(Cost(), "Its share of the freight", example="1.20")
     value = shown(Cost(), "What the units are worth, with freight; null if unknown", example="50.04")

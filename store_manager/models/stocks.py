@@ -27,6 +27,7 @@ from uuid import UUID, uuid5
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
+from store_manager.models.expiries import Expiries
 from store_manager.models.exposure import hidden, on_create, shown, staff_name
 from store_manager.models.frozen_columns import FrozenList, FrozenMap
 from store_manager.models.locations import MAIN
@@ -34,7 +35,7 @@ from store_manager.models.products import Cost
 from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
-    from datetime import datetime
+    from datetime import date, datetime
     from decimal import Decimal
 
 HEAD, OPERATION, MOVEMENT = 0, 1, 2
@@ -174,6 +175,7 @@ class Stock(StockPartition):
     __table_name__ = "stocks"
     __written_by__ = "store_manager.services.stock.balances"
     __rows_with__ = ("kind", HEAD)
+    __keeps_null__ = frozenset({"expiries"})
 
     on_hand = shown(columns.BigInt(), "Units on hand", name="quantity", example=56, nullable=False)
     reserved = shown(columns.BigInt(), "Units that are promised to open orders", example=2, nullable=False)
@@ -207,6 +209,8 @@ class Stock(StockPartition):
     """The code of the location; null at the main location."""
     branch_product_id = hidden(columns.UUID())
     """The product; null at the main location, where the key is the product's id."""
+    expiries: columns.List[tuple[date | None, int]] = hidden(Expiries())
+    """The goods that have come, oldest first. `services.stock.expiries` tells which of them are still there."""
 
     @property
     def place(self) -> StockPlace:
@@ -269,6 +273,7 @@ class MovementColumns(StoreModel):
     """The columns of a movement, in the stock partition and in the ledger."""
 
     __abstract__ = True
+    __keeps_null__ = frozenset({"expiries"})
 
     movement_id = shown(columns.UUID(), "The movement's id", nullable=False)
     delta = on_create(
@@ -322,6 +327,8 @@ class MovementColumns(StoreModel):
     """So many units cost so much: from now on by a revaluation, or in the delivery that `late_costs` names."""
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost response, it tells whose batch was applied."""
+    expiries: columns.List[tuple[date | None, int]] = hidden(Expiries())
+    """The days of the units that it brings, takes back or writes off. Declared after `value_delta`."""
 
     @property
     def dated_at(self) -> datetime:

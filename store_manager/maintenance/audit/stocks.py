@@ -18,6 +18,7 @@ from uuid import UUID
 from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
+from store_manager.maintenance.audit import expiries
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
 from store_manager.maintenance.audit.purchasing import judge_stock_movements
 from store_manager.maintenance.audit.reservations import StockProofs
@@ -71,6 +72,7 @@ class StockCheck(Check[Stock, UUID]):
         """Return the stocks that seem wrong, or are too large to be read at once."""
         small = scanned_rows.find_small_stocks(items)
         sound = {entries[0].stock_id for entries, ledger in small if self._clear(entries, ledger)}
+        sound -= {stock.stock_id for stock, _ in expiries.find_unlisted(items)}
         return [one.stock_id for one in items if one.stock_id not in sound]
 
     def _clear(self, entries: list[StockEntry], ledger: list[LedgerMovement]) -> bool:
@@ -100,8 +102,12 @@ class StockCheck(Check[Stock, UUID]):
         return True
 
     def inspect(self, key: UUID) -> list[Finding]:
-        """Return what is wrong with a stock's balance, movements and operations."""
-        return inspect_repeatedly(partial(self._inspect_once, StockId(key)))
+        """Return what is wrong with a stock's balance, movements, operations and expiry dates."""
+        stock = stock_rows.find(StockId(key))
+        return [
+            *inspect_repeatedly(partial(self._inspect_once, StockId(key))),
+            *(expiries.check(stock) if stock else ()),
+        ]
 
     def finish(self) -> list[Finding]:
         """Note that the checksums have all stocks."""

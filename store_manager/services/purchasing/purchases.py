@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
+from datetime import date
 from fractions import Fraction
 from typing import TYPE_CHECKING
 from uuid import UUID
@@ -19,16 +20,17 @@ from store_manager.models.consignments import (
     ConsignmentStatus,
     StepAction,
 )
+from store_manager.models.expiries import DatedUnits
 from store_manager.services.catalogue import suppliers
 from store_manager.services.purchasing import steps
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.shop import locations
+from store_manager.services.stock import expiries, expiry_dates
 from store_manager.services.stock.lots import Lot
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from datetime import date
     from decimal import Decimal
 
     from store_manager.models.consignments import Line
@@ -198,13 +200,18 @@ def _with_waiting_freight(order: Consignment, item: ConsignmentRow) -> Consignme
 def _count_goods(order: Consignment, items: Sequence[Item], lines: Lines, paid: Counter[UUID]) -> list[ConsignmentRow]:
     """Return a row for each product that arrives. The row of a product that was not ordered is also its line."""
     free, damaged = Counter[UUID](), Counter[UUID]()
-    for item in items:
+    dated: dict[UUID, list[DatedUnits]] = defaultdict(list)
+    for number, item in enumerate(items):
+        units = steps.count_units([item], lines).total() + item.free
+        named = expiry_dates.date_units(item.expires_on, units, f"items[{number}].expires_on")
+        dated[item.product_id] += named or [DatedUnits(None, units)]
         free[item.product_id] += item.free
         damaged[item.product_id] += item.damaged
     rows = []
     for key, cost in _choose_costs(items, lines).items():
         row = ConsignmentRow(product_id=key, price_per=lines[key].price_per) if key in order.lines else lines[key]
         row = row.replace(quantity=paid[key] + free[key], unit_cost=cost)
+        row.expiries = expiries.if_dated(sorted(dated[key], key=lambda one: one.day or date.max))
         rows.append(row.replace(free=free[key] or None, damaged=damaged[key] or None))
     return rows
 

@@ -19,8 +19,10 @@ from store_manager.models.consignments import (
     ConsignmentStatus,
     StepAction,
 )
+from store_manager.models.expiries import read_expiries
 from store_manager.models.stocks import Action
 from store_manager.services.indexes import consignment_listings
+from store_manager.services.purchasing import dated_goods
 from store_manager.services.stock import consignment_moves, late_costs
 from store_manager.services.stock.flows import arrival_id_of
 from store_manager.services.stock.lots import share_of
@@ -72,7 +74,9 @@ def _take_out(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
     wanted = {item.product_id: item.requested for item in step.moving}
     values = {item.product_id: item.value for item in step.moving}
     came_at = consignment.arrival_versions if row.action == StepAction.CORRECTION else {}
-    move = partial(consignment_moves.reverse, came_at=came_at) if step.is_reversal else consignment_moves.send
+    move = consignment_moves.send
+    if step.is_reversal:
+        move = partial(consignment_moves.reverse, came_at=came_at, dated=dated_goods.find_taken_back(consignment, step))
     return move(
         row.consignment_id,
         row.step,
@@ -100,6 +104,7 @@ def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
         row.location,
         action=action,
         adjustments=adjustments,
+        dated={item.product_id: read_expiries(item.expiries) or None for item in step.moving},
         made_by=row.made_by,
         since=row.made_at,
     )

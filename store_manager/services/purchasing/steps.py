@@ -90,6 +90,7 @@ class Item(NamedTuple):
     unit: str | None = None
     free: int = 0
     damaged: int = 0
+    expires_on: date | None = None
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from store_manager.models.consignments import (
     StepAction,
 )
 from store_manager.models.valuations import source_of_transfer
-from store_manager.services.purchasing import steps
+from store_manager.services.purchasing import dated_goods, steps
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
@@ -76,7 +76,7 @@ def dispatch(transfer_id: UUID, version: int | None = None, key: IdempotencyKey 
         source = locations.resolve_allowed(draft.head.source, "from")
         locations.resolve(draft.head.destination, "to")
         units = {product_id: line.row.quantity for product_id, line in draft.lines.items()}
-        leaving = steps.plan_outflow(source, units, units)
+        leaving = dated_goods.date_leaving(steps.plan_outflow(source, units, units), source)
         if upgrades.is_finished():  # until then, the items take the values that version 1.5.0 reads in the stock
             costs = shown_values.find_costs(units)
             leaving = [item.replace(value=costs[item.product_id].value(item.requested)) for item in leaving]
@@ -120,6 +120,7 @@ def receive(
         steps.require_at_most((one.product_id for one in items), units, limits, TooManyUnits, message)
         values = {one: share_value(left[one], units[one]) for one in units}
         arrived = [ConsignmentRow(product_id=one, quantity=units[one], value=values[one]) for one in units]
+        arrived = dated_goods.date_arriving(arrived, transfer)
         status = ConsignmentStatus.CLOSED if steps.completes(transfer, units) else ConsignmentStatus.SENT
         return Plan(
             StepAction.RECALL if arrives_at == head.source else StepAction.ARRIVAL, status, arrives_at, arrived, note

@@ -24,6 +24,7 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import (
+    Conflict,
     CountBelowReserved,
     FieldError,
     OutcomeUnknown,
@@ -57,7 +58,7 @@ from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.indexes.indexed_resources import sharing_writes
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
-from store_manager.services.stock import former_values
+from store_manager.services.stock import expiry_dates, former_values
 from store_manager.services.stock.flows import SETTLING, sold_ahead_of
 from store_manager.services.stock.group_commit import (
     CompletedOperation,
@@ -76,7 +77,7 @@ from store_manager.utils.records import replace
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
-    from datetime import datetime
+    from datetime import date, datetime
     from decimal import Decimal
 
     from store_manager.models.products import Product
@@ -108,6 +109,8 @@ class Adjustment:
     """Whether it may remove units that open orders have reserved."""
     for_sale: bool = False
     """Whether a sale needs these found units. The next delivery then settles them."""
+    expires_on: date | None = None
+    """When the added units expire. If none are added, it says that no unit of this day is left afterwards."""
 
 
 @dataclass(frozen=True)
@@ -262,6 +265,7 @@ def adjust(
         note=adjustment.note,
         expected_version=version,
         unit_cost=adjustment.unit_cost,
+        expiries=expiry_dates.date_units(adjustment.expires_on, adjustment.delta),
     )
     return _move_once(StockPlace(product_id, location), operation, key)
 
@@ -328,12 +332,23 @@ def _change_on_hand(place: StockPlace, operation: Operation) -> _DoneChange | No
     The product must be on sale and tracked, unless orders wait for it or the operation only clears its leftovers.
     """
     require_valid(operation)
+    _require_day_not_ended(place, operation)
     product = product_rows.find(place.product_id)
     if product is None or not (_is_awaited_at(place, product) or _clears_leftovers(product, place, operation)):
         product = _require_on_sale(place.product_id, product)
         require_tracked(product)
     completed = _run_operation(product, place, replace(_with_cost(operation, product), made_by=callers.caller_name()))
     return None if completed.movement is None else _DoneChange(completed.movement, completed.decision)
+
+
+def _require_day_not_ended(place: StockPlace, operation: Operation) -> None:
+    """Raise `Conflict` if an operation removes the last units of a day, and a colleague has already done that."""
+    if not operation.expiries or operation.quantity > 0 or operation.is_undo:
+        return
+    [(day, _)] = operation.expiries
+    stock = stock_rows.find(place.stock_id, serial=True)
+    if stock is None or all(known != day for known, _ in stock.expiries or ()):
+        raise Conflict(f"The stock has no goods that expire on {day}, or not any more; nothing was changed.")
 
 
 def _with_cost(operation: Operation, product: Product) -> Operation:

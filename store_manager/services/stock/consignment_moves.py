@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
+    from store_manager.models.expiries import DatedUnits
     from store_manager.models.stocks import Stock
 
 
@@ -98,12 +99,13 @@ def receive(
     *,
     action: Action = Action.RECEIVE,
     adjustments: Mapping[UUID, tuple[CostAdjustment, ...]] | None = None,
+    dated: Mapping[UUID, list[DatedUnits] | None] | None = None,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
     """Add the units of an arrival with their value, also those of a retired product. Never refused.
 
-    Other actions add only the value, to the earlier movements that `adjustments` names.
+    Other actions add only the value, to the earlier movements that `adjustments` names. `dated` has the expiry dates.
     """
     operations = {
         product_id: Operation(
@@ -114,6 +116,7 @@ def receive(
             consignment_id=consignment_id,
             value=value,
             late_costs=(adjustments or {}).get(product_id, ()),
+            expiries=(dated or {}).get(product_id),
         )
         for product_id, (quantity, value) in items.items()
     }
@@ -149,6 +152,7 @@ def reverse(
     *,
     values: Mapping[UUID, Decimal | None],
     came_at: Mapping[UUID, int],
+    dated: Mapping[UUID, list[DatedUnits] | None],
     takes_reserved: bool = False,
     made_by: str | None = None,
     since: datetime | None = None,
@@ -159,7 +163,13 @@ def reverse(
     """
     sendings = _build_sendings(consignment_id, number, units, values, made_by, takes_reserved=takes_reserved)
     operations = {
-        product_id: replace(operation, is_undo=True, flow=Flow.PURCHASES, came_at=came_at.get(product_id))
+        product_id: replace(
+            operation,
+            is_undo=True,
+            flow=Flow.PURCHASES,
+            came_at=came_at.get(product_id),
+            expiries=dated.get(product_id),
+        )
         for product_id, operation in sendings.items()
     }
     for key, stock in balances.find_many(units, location).items():

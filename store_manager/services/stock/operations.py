@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.expiries import DatedUnits
     from store_manager.models.products import Product
     from store_manager.models.stocks import OperationState, Stock, StockPlace
     from store_manager.services.stock.flows import CostAdjustment, Flow
@@ -58,6 +59,7 @@ class Operation:
     made_by: str | None = None
     flow: Flow | None = None  # only if the reason does not tell it
     happened_at: datetime | None = None  # of an offline sale, or a count of an earlier time
+    expiries: list[DatedUnits] | None = None  # of units that come, that are taken back, or that are the last of a day
 
     # What keeps it from being done twice, or too late.
     expected_version: int | None = None  # the stock must have this version

@@ -13,6 +13,7 @@ import { texts } from "../ui/texts.js";
 import { mayNeedApproval } from "./approvals.js";
 import { customerOf, isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
+import { requireNoLabel } from "./basket/reduced-labels.js";
 import { nameOf } from "./catalogue.js";
 import { serveCustomer } from "./equipment/attach.js";
 import { now } from "./offline/connection.js";
@@ -320,6 +321,7 @@ export function sell(till, payments, paid) {
 /** Reserve the basket, by default at the till's location. @param {Till} till @param {string | undefined} [location] @param {import("../shared/orders/address-lines.js").Address} [address] */
 export function keepForPickUp(till, location = till.namedLocation, address = undefined) {
   const { cart, places } = till;
+  requireNoLabel(cart.basket);
   const { basket, priced } = basketAt(till, location ?? till.location);
   const slip = { ...slipOf(basket, priced, [], places), points: 0, pickupLocation: location };
   const pickup = { customer: basket.customer?.name, at: basket.pickupAt, note: basket.note, address };

@@ -10,6 +10,7 @@ import { Action } from "../ui/notice.js";
 import { h, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { isQuoted } from "./basket/quoted.js";
+import { requireNoLabel } from "./basket/reduced-labels.js";
 import { refresh, summaryOf } from "./checkout.js";
 import { useCustomerChoice } from "./customer-dialogs.js";
 import { iconButton } from "./icons.js";
@@ -49,6 +50,7 @@ function QuoteForm({ till, onClose, onSaved }) {
   /** @param {import("../ui/form.js").Values} values */
   async function onSubmit({ valid_until, note }) {
     choice.requireChoice();
+    requireNoLabel(cart.basket);
     if (valid_until < today() || valid_until > latest) {
       return form.fail("valid_until", t("wrong_day", { day: date(latest) }));
     }

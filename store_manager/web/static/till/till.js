@@ -23,6 +23,7 @@ import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
 import { followErasures } from "./offline/erased-customers.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
+import { LabelsCopy } from "./offline/labels-copy.js";
 import { LastKnown } from "./offline/last-known.js";
 import { sourceOf } from "./offline/last-known-source.js";
 import { Lock } from "./offline/lock.js";
@@ -31,7 +32,7 @@ import { PartPayments } from "./offline/part-payments.js";
 import { PromotionsCopy } from "./offline/promotions-copy.js";
 import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
-import { identityOfOrderNumber, isOrderNumber, isQuoteNumber } from "./scan/codes.js";
+import { identityOfOrderNumber, isLabelCode, isOrderNumber, isQuoteNumber } from "./scan/codes.js";
 
 /**
  * @import {Schema} from "../ui/api.js"
@@ -66,11 +67,14 @@ export class Till {
   #database = new Database(NAME, ["sales", "parked", "copies"]);
   parking = new Parking(this.#database.table("parked"), this);
   connection = new Connection(this.changed);
+  /** @type {LabelsCopy} */
+  labels = new LabelsCopy(this.#database.table("copies"), this.connection, () => this.location);
   copy = new CatalogueCopy(
     this.#database.table("copies"),
     this.connection,
     () => this.#reprice(),
     () => this.promotions.kitsAt(this.location),
+    this.labels,
   );
   /** @type {PromotionsCopy} */
   promotions = new PromotionsCopy(this.#database.table("copies"), this.connection, () => this.copy.refresh());
@@ -225,6 +229,9 @@ export class Till {
 
   /** @param {Cart} cart @param {number} entryId @param {string} code */
   onUnknownScan(cart, entryId, code) {
+    if (isLabelCode(code)) {
+      return this.say(rewards(this.isOnline ? "label_invalid" : "label_unknown", { code }), "bad");
+    }
     const { campaign } = this.shop;
     if (!cart.isReturn && checkCode(campaign.promotions, code, campaign).problem !== "unknown") {
       cart.dismiss(entryId);
@@ -302,6 +309,7 @@ export class Till {
       await Promise.all([
         this.copy.open(),
         this.promotions.open(),
+        this.labels.open(),
         this.partPayments.read(),
         this.parking.read(),
         this.formerSwapTable.all().then((stored) => (this.formerSwaps = stored)),
@@ -403,7 +411,7 @@ export class Till {
     }, this.noteDiskFailure);
     // The daily reading of all products takes a while, and must not hold up the next sales.
     this.copy.refresh();
-    await Promise.all([loadShop().then(() => this.promotions.refresh()), loadLocations()]);
+    await Promise.all([loadShop().then(() => this.promotions.refresh()), loadLocations(), this.labels.read()]);
     this.#followPromotionsIfIdle();
     await sending;
     this.lastKnown.refresh(); // after the waiting sales, which it must count

@@ -1,4 +1,4 @@
-// Offline sales that differ from what the store expected, and a manager's review of them.
+// Sales, mostly offline ones, that differ from what the store expected, and a manager's review of them.
 
 import { decimalOf, locationMark, unitsOf } from "../../shared/orders/labels.js";
 import { call, callOnce } from "../../ui/api.js";
@@ -15,6 +15,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { readSignature, signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { showUnits } from "../goods/units.js";
 import { useScope } from "../scope.js";
 
 /** @import { Order } from "../../shared/orders/refunds.js" */
@@ -31,9 +32,13 @@ export function explainFlag(order, { kind, line, expected, actual }) {
   if (kind === "SELLER_REMOVED" || kind === "DEVICE_REVOKED") {
     return texts("waiting")(`flag_${kind}`, { name: actual ?? "—", time: dateTime(expected ?? "") });
   }
-  const name = order.lines.find((one) => one.line === line)?.name;
+  const flagged = order.lines.find((one) => one.line === line);
+  const name = flagged?.name;
   /** @param {string | null} value */
   function write(value) {
+    if (kind === "LABEL_OVERUSED" && flagged) {
+      return showUnits(Number(value), flagged);
+    }
     if (kind === "TIME" && value) {
       return dateTime(value);
     }

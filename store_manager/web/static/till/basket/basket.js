@@ -9,6 +9,7 @@ import { offeringOf, savingsOfBasket, takesMore } from "./offerings.js";
 import { price } from "./pricing.js";
 import { findNextStep } from "./promotions.js";
 import { countLeft, discountsOfQuote, fillQuote, isQuoted, promiseOf, quoteFields } from "./quoted.js";
+import { savingsOfLabels } from "./reduced-labels.js";
 import { percentOf, rateOf } from "./shares.js";
 import { isMoney } from "./tenders.js";
 
@@ -22,6 +23,7 @@ import { isMoney } from "./tenders.js";
  * @property {string} price
  * @property {string | undefined} [regularPrice] What the sale price of an order's line has replaced.
  * @property {string} [note]
+ * @property {import("./reduced-labels.js").Label} [label] The reduced label on all its units. They get no promotion.
  * @property {string} [priceBefore] The price that the line showed before it changed.
  * @property {number} [quoteLine] The line of the basket's quote whose price it has. It never has more units than that line.
  * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
@@ -110,19 +112,20 @@ function nextId({ lines, order, discounts }) {
 }
 
 /**
- * Add a product. Pieces with the same price and note share a line, unless it has a discount. Each weighing has its own.
+ * Add a product. Pieces with the same price, note and label share a line, unless it has a discount. Each weighing has its own.
  * Units that the basket's quote still has room for get its price.
  * @param {Basket} before
  * @param {Picked} pick
  * @param {Date} at
  * @returns {Basket}
  */
-export function add(before, { product, quantity: picked = 1, price: chosen, note: typed }, at) {
+export function add(before, { product, quantity: picked = 1, price: chosen, note: typed, label }, at) {
   const note = typed || undefined;
   const unitPrice = (product.open_price && chosen) || priceAt(product, at);
-  const { basket, left: quantity } = before.quote
-    ? fillQuote(before, { id: nextId(before), product, quantity: picked, price: unitPrice, note })
-    : { basket: before, left: picked };
+  const { basket, left: quantity } =
+    before.quote && !label
+      ? fillQuote(before, { id: nextId(before), product, quantity: picked, price: unitPrice, note })
+      : { basket: before, left: picked };
   if (!quantity) {
     return basket;
   }
@@ -132,11 +135,12 @@ export function add(before, { product, quantity: picked = 1, price: chosen, note
       line.product.product_id === product.product_id &&
       line.price === unitPrice &&
       line.note === note &&
+      line.label?.code === label?.code &&
       (basket.order || !(product.unit || basket.discounts.some((discount) => discount.lineId === line.id))),
   );
   const lines = same
     ? basket.lines.map((line) => (line === same ? { ...line, quantity: line.quantity + quantity } : line))
-    : [...basket.lines, { id: nextId(basket), product, quantity, price: unitPrice, note }];
+    : [...basket.lines, { id: nextId(basket), product, quantity, price: unitPrice, note, ...(label && { label }) }];
   return asOrderKeeps({ ...basket, lines }, { product, price: unitPrice }, at);
 }
 
@@ -372,13 +376,20 @@ export function priceBasket(basket, shop, at) {
   const places = shop.decimal_places;
   const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
   const rates = { ...splitRates(ratesAt(shop, at), terms.exemptFrom), ...order?.rates };
-  const goods = lines.map(({ product, quantity, price: unitPrice, regularPrice: ofOrder, orderTaxes }) => {
+  const goods = lines.map(({ product, quantity, price: unitPrice, regularPrice: ofOrder, orderTaxes, label }) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(taxOf(code))));
     const pricePer = product.price_per ?? 1;
     const hasSalePrice = Number(unitPrice) === Number(product.sale_price);
     const regularPrice = toUnits(ofOrder ?? (hasSalePrice ? product.price : unitPrice), places);
-    return { quantity, unitPrice: toUnits(unitPrice, places), regularPrice, pricePer, taxes, product };
+    return {
+      quantity,
+      unitPrice: toUnits(unitPrice, places),
+      regularPrice,
+      pricePer,
+      taxes,
+      product: label ? undefined : product,
+    };
   });
   const loads = cards.map(({ amount }) => ({
     quantity: 1,
@@ -396,7 +407,10 @@ export function priceBasket(basket, shop, at) {
   const offering = offeringOf(basket, campaign, promise, places);
   const { offers, codes } = offering;
   const all = [...goods, ...loads];
-  const savings = savingsOfBasket(basket, offering, { lines: all, discounts: given, terms, places });
+  const savings = [
+    ...savingsOfBasket(basket, offering, { lines: all, discounts: given, terms, places }),
+    ...savingsOfLabels(lines, places),
+  ];
   const saved = lines.map((_, index) => sum(savings.map((saving) => saving.lines[index] ?? 0n)));
   const quoted = promise ? discountsOfQuote(basket, promise, saved, places) : [];
   const priced = price(all, [...quoted, ...given], { ...terms, kept: savings });
@@ -415,7 +429,12 @@ export function priceBasket(basket, shop, at) {
     nextStepOf: (/** @type {number} */ index) => findNextStep(goods, offers, index, lineSavings[index] ?? 0n),
     discounts: priced.discounts.slice(quoted.length),
     quoted: quoted.map(({ line }, index) => ({ line, amount: priced.discounts[index] })),
-    kits: kitsIn(lines, offers, { savings: priced.savings, lineSavings }, places),
+    kits: kitsIn(
+      lines.map((line) => (line.label ? { ...line, quantity: 0 } : line)),
+      offers,
+      { savings: priced.savings, lineSavings },
+      places,
+    ),
     rates,
     pricesIncludeTax: terms.pricesIncludeTax,
     // Without promotions the fields are left out. They are part of the digest of a request that is repeated.
@@ -440,11 +459,12 @@ export function requestOf(basket, priced, places, withPrices = false) {
   const quote = order ? order.quote : basket.quote;
   // Without the field, the units of an order would keep a note that was removed.
   const hadNotes = order?.lines.some((line) => line.note);
-  const items = lines.map(({ product, quantity, price: unitPrice, note }) => ({
+  const items = lines.map(({ product, quantity, price: unitPrice, note, label }) => ({
     product_id: product.product_id,
     quantity,
     ...((note || hadNotes) && { note: note ?? null }),
     ...(product.unit && { unit: product.unit }),
+    ...(label && { reduced_label: label.code }),
     ...((withPrices || product.open_price) && { unit_price: unitPrice }),
   }));
   const given = discounts.flatMap(({ percent, lineId, reason }, index) => {

@@ -38,6 +38,8 @@ export class Cart {
   isPaying = false;
   /** Goods that come back without an order take no code. */
   isReturn = false;
+  /** Goods that are ordered in a swap take no reduced label. */
+  isSwap = false;
   /** What the customer has put down so far. @type {import("./tenders.js").Tender[]} */
   tenders = [];
   /** What the clerk sells or orders although the stock lacks it. @type {import("../shortages.js").Shortage[]} */
@@ -254,6 +256,9 @@ export class Cart {
     if ("pick" in entry && entry.pick.product.open_price && this.#till.isLocked) {
       this.scans.dismiss(entry.id);
       this.#till.say(texts("waiting")("no_open_price", { name: nameOf(entry.pick.product) }), "bad");
+    } else if ("pick" in entry && entry.pick.label && (this.basket.order || this.isSwap)) {
+      this.scans.dismiss(entry.id);
+      this.#till.say(rewards("label_only_sold"), "bad");
     } else if (entry.state === "found" && this.#held) {
       this.pick(entry.pick);
     } else if (entry.state === "found" && entry.pick.product.kit) {

@@ -47,6 +47,7 @@ export function Swap({ till, order, onEnd }) {
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
   const goods = useNewGoods(till, order, chosen);
   const { cart } = goods;
+  cart.isSwap = true;
   const cancelled = chosen.map(namedLine);
   const method = form.values.method || undefined;
   const { undeliverable } = form.values;

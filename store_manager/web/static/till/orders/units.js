@@ -106,7 +106,9 @@ export function UnitFields({ order, form, available, opensPacks, hasFocus = true
     const isSingles = line.product_id === line.pack_of;
     const openPack = () => form.set({ [`open_${line.line}`]: true });
     const hasTwin = !isSingles && lines.some((other) => other !== line && other.product_id === line.product_id);
-    const item = [line.name, line.note].filter(Boolean).join(" · ");
+    const item = [line.name, line.reduced_label && texts("rewards")("reduced_label"), line.note]
+      .filter(Boolean)
+      .join(" · ");
     const field = {
       name,
       label: line.unit ? `${item} (${LARGE_UNITS[line.unit]})` : item,

@@ -126,6 +126,9 @@ export const isOrderNumber = (text) => /^([0-9A-Z]{4}-[0-9A-Z]{4}|(?=.*\d)(?=.*[
 /** Return an order's number in the form in which two of them are compared. @param {string} number */
 export const identityOfOrderNumber = (number) => number.replace("-", "").toUpperCase();
 
+/** Tell whether a text has the form of a reduced label's code. @param {string} text */
+export const isLabelCode = (text) => /^RL\d{12}$/i.test(cleanBarcode(text));
+
 /** A word of nine letters that begins with Q is no number. @param {string} text */
 export const isQuoteNumber = (text) => /^(?=.*[\d-])Q[ -]?[0-9A-Z]{4}[ -]?[0-9A-Z]{4}$/i.test(text.trim());
 

@@ -17,6 +17,7 @@ import { Choice } from "../choices.js";
 import { iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { shelfPrice } from "../product-text.js";
+import { isLabelCode } from "./codes.js";
 import { NoteInput } from "./note-input.js";
 import { NumberInput } from "./number-input.js";
 import { interpret, lacksNumber, meaningOfPick } from "./scans.js";
@@ -117,7 +118,7 @@ function MissingNumber({ till, pick, settle }) {
 function Remedies({ till, code, count, mayRetry, settle }) {
   const [isCreating, setCreating] = useState(false);
   const open = till.isLocked ? [] : till.copy.catalogue.products.filter((one) => one.open_price && !one.scale_code);
-  const mayCreate = till.isOnline && till.mayAsk("create_product");
+  const mayCreate = till.isOnline && till.mayAsk("create_product") && !isLabelCode(code);
   const sellOpen = () =>
     settle(
       open.length === 1 ? meaningOfPick({ product: open[0] }, count) : { state: "several", products: open, count },

@@ -34,10 +34,10 @@ export const lacksNumber = ({ product, quantity, price }) =>
  * @param {number} [count]
  * @returns {Meaning}
  */
-export function meaningOfPick({ product, quantity, price, note }, count) {
+export function meaningOfPick({ product, quantity, price, note, label }, count) {
   // A count multiplies a label's weight. It is never a weight itself.
   const units = quantity === undefined ? (product.unit ? undefined : (count ?? 1)) : quantity * (count ?? 1);
-  const pick = { product, quantity: units, price, note };
+  const pick = { product, quantity: units, price, note, ...(label && { label }) };
   const isIncomplete = lacksNumber(pick) || (product.asks_for_note && note === undefined);
   return { state: isIncomplete ? "incomplete" : "found", pick };
 }
