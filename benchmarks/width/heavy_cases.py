@@ -40,6 +40,7 @@ def list_reports(shop: Shop, operations: Mapping[str, Operation]) -> Iterator[tu
         "orders of the best customer": f"/orders?user_id={shop.user_id}",
         "points of the best customer": f"/users/{shop.user_id}/points/history",
         "search for a common word": "/products?search=mug",
+        "products of a supplier": "/products?supplier=Supplier+1",
         "search for a common name": "/users?search=roy",
         "reorder suggestions": "/reorder-suggestions",
         "reorder suggestions of a supplier": f"/reorder-suggestions?supplier_id={shop.supplier_id}",
