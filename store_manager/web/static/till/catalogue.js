@@ -4,7 +4,7 @@ import { toDecimal, toUnits } from "../shared/amounts.js";
 import { pricedAt } from "../shared/at-location.js";
 import { familyKey, groupKeyOf } from "../shared/families.js";
 import { compare } from "../shared/sizes.js";
-import { identitiesOfScan, identityOfBarcode, identityOfSku, wordsOf } from "./scan/codes.js";
+import { identitiesOfScan, identityOfBarcode, identityOfSku, isLabelCode, wordsOf } from "./scan/codes.js";
 import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-labels.js";
 
 /**
@@ -38,7 +38,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {string} [sale_until]
  * @property {import("./basket/promotions.js").Promotion} [kit] Only in what stands for a kit. It never becomes a line.
  *
- * @typedef {{product: Product, quantity?: number | undefined, price?: string | undefined, note?: string | undefined}} Picked
+ * @typedef {{product: Product, quantity?: number | undefined, price?: string | undefined, note?: string | undefined, label?: import("./basket/reduced-labels.js").Label | undefined}} Picked
  *   A product on its way into a basket. A scale label gives its quantity or its price. An empty note was declined.
  * @typedef {{all: Product[], onSale: Product[]}} Kits
  */
@@ -125,6 +125,7 @@ export class Catalogue {
   #shop;
   #now;
   #kits;
+  #findLabel;
   /** The kits that have all their parts, and what that was found from. @type {{of: Product[], revision: number, kits: Product[]}} */
   #complete = { of: [], revision: 0, kits: [] };
 
@@ -132,11 +133,13 @@ export class Catalogue {
    * @param {() => {scale_label_layout?: string, scale_label_value?: string} | null | undefined} [shop]
    * @param {() => Date} [now]
    * @param {() => Kits} [kits]
+   * @param {(code: string) => import("./offline/labels-copy.js").KnownLabel | undefined} [findLabel]
    */
-  constructor(shop = () => null, now = () => new Date(), kits = () => NO_KITS) {
+  constructor(shop = () => null, now = () => new Date(), kits = () => NO_KITS, findLabel = () => undefined) {
     this.#shop = shop;
     this.#now = now;
     this.#kits = kits;
+    this.#findLabel = findLabel;
   }
 
   /** The kits that are on sale, as are all their parts. It stays the same array until they or the products change. */
@@ -236,12 +239,17 @@ export class Catalogue {
   }
 
   /**
-   * Return what a whole barcode, SKU, scale label, barcode of a kit or former SKU means, in this order.
+   * Return what a whole reduced label, barcode, SKU, scale label, barcode of a kit or former SKU means, in this order.
    * @param {string} code
    * @param {number} places The decimal places of a price on a label.
    * @returns {Picked | undefined}
    */
   identify(code, places) {
+    const reduced = isLabelCode(code) ? this.#findLabel(code) : undefined;
+    if (reduced) {
+      const product = this.#byId.get(reduced.product_id);
+      return product && { product, label: { code: reduced.code, price: reduced.price } };
+    }
     const keys = [...identitiesOfScan(code).map((identity) => `b${identity}`), `s${identityOfSku(code)}`];
     const product = keys.map((key) => this.#byCode.get(key)).find(Boolean);
     if (product) {

@@ -83,7 +83,10 @@ function split(lines, { offers, todays, isQuoted, present, promise }, sale) {
   const where = (/** @type {(promotion: Promotion, at: number) => boolean} */ isBarred) =>
     offers.flatMap(({ promotion }, at) => (isBarred(promotion, at) ? [at] : []));
   const notQuoted = where((one) => !isQuoted(one));
-  return lines.flatMap(({ product, quantity, groupOffers = present }, index) => {
+  return lines.flatMap(({ product, quantity, groupOffers = present, label }, index) => {
+    if (label) {
+      return [];
+    }
     const line = { .../** @type {Sale["lines"][number]} */ (sale.lines[index]), product };
     const shares = promise?.shares.filter((one) => one.index === index) ?? [];
     const quoted = shares.map(({ quoteLine, units }) => {

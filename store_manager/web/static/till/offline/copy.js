@@ -3,6 +3,7 @@
 import { call, serverNow } from "../../ui/api.js";
 import { shop } from "../../ui/session.js";
 import { Catalogue, compact } from "../catalogue.js";
+import { isLabelCode } from "../scan/codes.js";
 import { now } from "./connection.js";
 
 const DAY_MS = 24 * 3600 * 1000;
@@ -31,15 +32,18 @@ export class CatalogueCopy {
   #table;
   #connection;
   #onChange;
+  #labels;
 
   /**
    * @param {import("./storage.js").Table<string>} table
    * @param {import("./connection.js").Connection} connection
    * @param {() => void} onChange
    * @param {() => import("../catalogue.js").Kits} [kits]
+   * @param {import("./labels-copy.js").LabelsCopy} [labels]
    */
-  constructor(table, connection, onChange, kits) {
-    this.catalogue = new Catalogue(shop, now, kits);
+  constructor(table, connection, onChange, kits, labels) {
+    this.catalogue = new Catalogue(shop, now, kits, (code) => labels?.find(code));
+    this.#labels = labels;
     this.#table = table;
     this.#connection = connection;
     this.#onChange = onChange;
@@ -173,6 +177,12 @@ export class CatalogueCopy {
   async #lookUp(text) {
     if (!this.#connection.isOnline) {
       return false;
+    }
+    if (this.#labels && isLabelCode(text)) {
+      const hasResponded = await this.#labels.read();
+      const label = this.#labels.find(text);
+      await this.check(label ? [label.product_id] : []);
+      return hasResponded;
     }
     const scan = await this.#connection.read((options) =>
       call("GET", "/products/scan", { query: { code: text }, ...options }),
