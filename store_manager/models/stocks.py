@@ -95,6 +95,8 @@ class MovementReason(TextEnum):
     """Takes off a delivery what was sold before the delivery was booked."""
     SETTLED = "SETTLED"
     """The same for units that came or were freed without a delivery."""
+    ALREADY_COUNTED = "ALREADY_COUNTED"
+    """Takes off an arrival what a count had included before the arrival was booked, and also what was sold ahead."""
 
 
 CALLERS_REASONS = (
