@@ -99,6 +99,7 @@ def receive(
     *,
     action: Action = Action.RECEIVE,
     adjustments: Mapping[UUID, tuple[CostAdjustment, ...]] | None = None,
+    already_counted: Mapping[UUID, int] | None = None,
     dated: Mapping[UUID, list[DatedUnits] | None] | None = None,
     made_by: str | None = None,
     since: datetime | None = None,
@@ -116,6 +117,7 @@ def receive(
             consignment_id=consignment_id,
             value=value,
             late_costs=(adjustments or {}).get(product_id, ()),
+            already_counted=(already_counted or {}).get(product_id, 0),
             expiries=(dated or {}).get(product_id),
         )
         for product_id, (quantity, value) in items.items()

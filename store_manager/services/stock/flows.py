@@ -18,7 +18,8 @@ UNDO_REASON = MovementReason.CORRECTION
 UNDO_NOTE = "Taken back: "
 """The reason of a movement that undoes another one, and how its note begins."""
 
-SETTLING = (MovementReason.ALREADY_SOLD, MovementReason.SETTLED)
+SETTLING = (MovementReason.ALREADY_SOLD, MovementReason.SETTLED, MovementReason.ALREADY_COUNTED)
+"""The reasons of a second movement, by which an operation takes units off those that it has brought."""
 
 
 class Flow(StrEnum):

@@ -79,6 +79,7 @@ class Operation:
     is_undo: bool = False  # of a batch's line or of an arrival
     sold_ahead: int = 0  # what it adds to those of the stock: by the undo of a count, or by settling them
     missing_again: int = 0  # the units that had turned up by the recount that it undoes
+    already_counted: int = 0  # the units of an arrival that a count has added before it
     written_off: int = 0  # the damaged units of a customer's return
     late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
     came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`

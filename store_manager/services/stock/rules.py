@@ -125,28 +125,35 @@ def _find_lacking_first(before: Balance, decision: Decision, units: int) -> Deci
 def _settle_sold_ahead(decision: Decision) -> Decision:
     """Take the units that were sold ahead off those that have come or were freed.
 
-    For example, 2 units were sold ahead, and then 10 come. The stock keeps 8.
+    For example, 2 units were sold ahead, and then 10 come. The stock keeps 8. The units of an arrival that a count has
+    already added leave by the same version, so that nobody can sell them twice.
     """
     operation = decision.operation
     units = _count_settled(decision)
-    if not units:
+    if not (units or operation.already_counted):
         return decision
-    is_delivery = operation.action is Action.RECEIVE or operation.reason == MovementReason.RECEIVED
     taking = Operation(
         Action.SEND,
         operation.operation_id,
-        reason=MovementReason.ALREADY_SOLD if is_delivery else MovementReason.SETTLED,
+        reason=_choose_settling_reason(operation),
         order_version=operation.order_version,
         made_by=operation.made_by,
         flow=Flow.SURPLUSES,
         sold_ahead=-units,
     )
-    return replace(decision, already_sold=accept(decision.after, taking, delta=-units))
+    return replace(decision, already_sold=accept(decision.after, taking, delta=-units - operation.already_counted))
+
+
+def _choose_settling_reason(operation: Operation) -> MovementReason:
+    if operation.already_counted:
+        return MovementReason.ALREADY_COUNTED
+    is_delivery = operation.action is Action.RECEIVE or operation.reason == MovementReason.RECEIVED
+    return MovementReason.ALREADY_SOLD if is_delivery else MovementReason.SETTLED
 
 
 def _count_settled(decision: Decision) -> int:
     """Return how many units that were sold ahead a decision can settle. Units that are found for a sale settle none."""
     operation = decision.operation
-    freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta, 0)
+    freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta - operation.already_counted, 0)
     sold_ahead_again = operation.sold_ahead  # by the undo of a count
     return min(freed + sold_ahead_again, decision.after.sold_ahead, decision.after.on_hand)

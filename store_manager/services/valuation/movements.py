@@ -174,7 +174,10 @@ class Reader:
         return original if original and count_units(original) == -count_units(undo) else None
 
     def _find_corrected_count(self, found: Movement) -> Movement | None:
-        """Return the count that has missed units because a sale or the reversal of an arrival came too late."""
+        """Return the count that was wrong because a sale, an arrival or the reversal of one was entered too late."""
+        if found.reason == MovementReason.ALREADY_COUNTED:
+            earlier = self._history.walk_back(found.sequence - 1)
+            return next((one for one in earlier if one.reason == Action.COUNT and count_units(one) > 0), None)
         if found.reason != MovementReason.FOUND or found.sold_ahead:
             return None
         counts = (one for one in self._history.walk_back(found.sequence - 1) if one.reason == Action.COUNT)
