@@ -144,6 +144,8 @@ def test_a_quantity_is_a_delivery_if_people_say_so(page, site, tmp_path):
     page.click("Import these rows")
     page.see("The import is done.")
     assert on_hand(site, mouse) == 33
+    page.click("Print labels")
+    page.see("Print 30 labels")
 
 
 def test_an_unclear_price_is_assigned_once_and_refused_rows_are_saved(page, site, tmp_path):

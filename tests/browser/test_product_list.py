@@ -315,7 +315,7 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     page.see(f"3 variants of {name} were created.", "from $28.00")
     made = variants()["M Navy"]
     assert made["low_stock_at"] == 2
-    assert [made[field] for field in ("sku", "price", "barcode")] == [f"{name[:8].upper()}-M-NAV", "30.50", barcode]
+    assert [made[field] for field in ("sku", "price", "barcode")] == [f"{name[:7].upper()}-M-NAV", "30.50", barcode]
     [delivery] = site.get(f"/stocks/{made['product_id']}/movements")["movements"]
     assert (delivery["reason"], delivery["delta"], delivery["value_delta"]) == ("RECEIVED", 7, "77.00")
     assert site.get(f"/stocks/{variants()['S Navy']['product_id']}")["quantity"] == 0

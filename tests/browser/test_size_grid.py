@@ -31,20 +31,70 @@ def type_in_grid(page, *keys):
         page.driver.execute_async_script("setTimeout(arguments[0], 60)")
 
 
-def test_a_delivery_takes_a_style_by_keyboard_and_by_scanner(page, site):
+def search(page, text):
+    page.field("Scan a barcode").send_keys(text + Keys.ENTER)
+
+
+def cell(page, family, variant):
+    return page.field(f"Quantity of {family}, {variant}").get_attribute("value")
+
+
+def test_a_delivery_takes_a_style_by_keyboard_and_by_scanner_and_offers_its_labels(page, site):
     family, dresses = make_style(site)
     page.open("/office#/delivery")
-    page.field("Scan a barcode").send_keys(family + Keys.ENTER)
-    type_in_grid(
-        page, "2", Keys.ENTER, "3", Keys.ARROW_RIGHT, Keys.ARROW_DOWN, "5", Keys.ARROW_LEFT, Keys.ARROW_LEFT, "0"
-    )
+    search(page, family)
+    type_in_grid(page, "2", Keys.ENTER, "3", Keys.RIGHT, Keys.DOWN, "5", Keys.LEFT, "0")
     assert page.driver.execute_script(COLUMNS) == ["Colour", "S", "M", "L", "XL", "Total"]
     page.see("Stock 4")
     page.fill("Unit cost", "20")
-    page.field("Scan a barcode").send_keys(dresses["Sand XL"]["barcode"] + Keys.ENTER)
+    page.field(f"Quantity of {family}, Navy, XL").send_keys(dresses["Sand XL"]["barcode"] + Keys.ENTER)
     page.see("Total 2 3 5 1 11")
     page.check("grid-delivery")
     page.resize(390)
     page.check("grid-delivery-phone")
+    page.resize(1280)
     page.click("Save the delivery")
-    page.see("Difference")
+    page.click("Print labels")
+    page.see("Print 11 labels")
+    stocks = {name: site.get(f"/stocks/{dresses[name]['product_id']}") for name in ("Navy M", "Sand XL")}
+    assert [(one["quantity"], one["value"]) for one in stocks.values()] == [(3, "60.00"), (1, "20.00")]
+
+    page.click("Clear")
+    search(page, family)
+    page.see("Print 5 labels")
+    assert [cell(page, family, name) for name in ("Navy, L", "Navy, XL")] == ["1", ""]
+    page.click("One for each unit in stock")
+    page.see("Print 15 labels")
+    page.check("grid-labels")
+    page.resize(390)
+    page.check("grid-labels-phone")
+
+
+def test_a_supplier_proposes_its_styles_whose_grids_are_ordered_and_received(page, site):
+    supplier = site.post("/suppliers", {"name": f"Atelier {unique_word()}"})
+    family, dresses = make_style(site, supplier=supplier["name"], purchase_cost="20.00")
+    belt, _, _ = (site.product(supplier=supplier["name"], cost="5.00") for _ in range(3))
+    page.open(f"/office#/purchases/new?supplier={supplier['supplier_id']}")
+    page.see("7 variants · Stock 4")
+    page.check("grid-proposals")
+    page.click(belt["name"])
+    page.click(family)
+    type_in_grid(page, "2", Keys.ENTER, "3", Keys.ENTER, "0", Keys.ENTER)
+    page.see("$105.00")
+    page.check("grid-purchase")
+    page.click("Save the draft")
+    page.see("Mark as ordered")
+    path = f"/purchase-orders/{page.driver.current_url.rsplit('/', 1)[1]}"
+    ordered = {item["product_id"]: item["quantity"] for item in site.get(path)["items"]}
+    assert ordered == {belt["product_id"]: 1, dresses["Navy S"]["product_id"]: 2, dresses["Navy M"]["product_id"]: 3}
+
+    site.post(f"{path}/dispatch")
+    page.open(f"/office#/purchases/{path.rsplit('/', 1)[1]}/receive")
+    page.see("2 variants")
+    search(page, family)
+    type_in_grid(page, "2", Keys.ENTER, "1")
+    page.see("of 3")
+    page.check("grid-receipt")
+    page.click("Save the delivery")
+    page.click("Print labels")
+    page.see("Print 3 labels")

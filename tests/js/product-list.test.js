@@ -65,7 +65,7 @@ test("generated SKUs are short, plain, free and different", () => {
     { name: "Colour", values: ["Écru", "Green", "Grey", "赤", "青"] },
     { name: "Size", values: ["S", "Extra large"] },
   ];
-  const skus = makeSkus("T-shirt à col rond", combine(options), new Set(["TSHIRTAC-ECR-S"]));
-  assert.deepEqual(skus.slice(0, 3), ["TSHIRTAC-ECR-S-2", "TSHIRTAC-ECR-EXT", "TSHIRTAC-GRE-S"]);
-  assert.equal(new Set(skus.filter((sku) => /^[A-Z0-9-]{1,16}$/.test(sku))).size, 10);
+  const skus = makeSkus("T-shirt à col rond", combine(options), new Set(["TSHIR-ECR-S"]));
+  assert.deepEqual(skus.slice(0, 3), ["TSHIR-ECR-S-2", "TSHIR-ECR-EXT", "TSHIR-GRE-S"]);
+  assert.equal(new Set(skus.filter((sku) => /^[A-Z0-9-]{1,13}$/.test(sku))).size, 10);
 });

@@ -7,12 +7,14 @@ from io import BytesIO
 
 from store_manager.services.text.barcodes import is_gtin
 
-_FITS_LABEL = re.compile(r"[ -~]{1,16}")
-"""The bars of a longer Code 128 would be too thin on a label of 57 mm."""
+_FITS_LABEL = re.compile(r"[ -~]{1,13}|[0-9]{14,24}")
+"""A longer Code 128 would need bars of less than two dots. Two digits take the room of one letter."""
 
 _QUIET_MODULES = 11
-_MODULE_MM = 0.375
-"""Three dots of a 203 dpi printer."""
+_DOT_MM = 0.125
+"""Of a 203 dpi printer. A bar is a whole number of dots wide, or else its neighbours would come out uneven."""
+_LABEL_DOTS = 408
+"""The 51 mm between the margins of the narrowest label."""
 
 
 def draw_for_label(code: str) -> str:
@@ -31,7 +33,8 @@ def draw_for_label(code: str) -> str:
         segno.make_qr(code, encoding="utf-8").save(square, kind="svg", omitsize=True, light="white")
         return square.getvalue().decode()
     width = len(modules) + 2 * _QUIET_MODULES
-    return draw_bars(modules.center(width, "0"), f' width="{width * _MODULE_MM}mm" height="10mm"')
+    dots_per_module = min(3, _LABEL_DOTS // width)
+    return draw_bars(modules.center(width, "0"), f' width="{width * dots_per_module * _DOT_MM}mm" height="10mm"')
 
 
 def encode_128(text: str) -> str:

@@ -11,14 +11,17 @@ from store_manager.errors import FieldError, RequestInvalid, field_error
 from store_manager.models.claims import ResourceState
 from store_manager.services.shop import facets
 from store_manager.services.shop.values import Location, Shop, Till
-from store_manager.services.text import normalization
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization, scale_labels
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
 
 def require_valid(before: Shop, after: Shop) -> None:
-    """Raise `RequestInvalid` if changed settings contradict each other or the products."""
+    """Raise `RequestInvalid` if changed settings contradict each other or the products, or `UpgradeUnfinished`."""
+    if after.scale_label_layout == scale_labels.ALWAYS_FIVE_DIGITS != before.scale_label_layout:
+        upgrades.require_finished("This layout of scale labels")
     errors = [
         *_find_repeats(after),
         *_find_contradictions(after),

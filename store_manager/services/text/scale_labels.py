@@ -11,12 +11,17 @@ from store_manager.services.text.barcodes import is_gs1_label, is_gtin
 from store_manager.services.text.normalization import clean_barcode
 
 FIVE_DIGITS = "FIVE_DIGITS"
+ALWAYS_FIVE_DIGITS = "ALWAYS_FIVE_DIGITS"
 LAYOUTS = {
     FIVE_DIGITS: re.compile(r"(2[0-9]{6})()([0-9]{5})[0-9]"),
+    ALWAYS_FIVE_DIGITS: re.compile(r"(?:0(?=.{12}$))?(2[0-9]{5,6})()([0-9]{5})[0-9]"),
     "VERIFIER_AND_FOUR_DIGITS": re.compile(r"(2[0-9]{6})([0-9])([0-9]{4})[0-9]"),
     "VERIFIER_AND_FIVE_DIGITS": re.compile(r"(2[0-9]{5})([0-9])([0-9]{5})[0-9]"),
 }
-"""The product's code, the verifier digit and the value in an EAN-13. A label does not show which layout it has."""
+"""The product's code, the verifier digit and the value. A label does not show which layout it has.
+
+A UPC-A, or an EAN-13 that begins with 02, has a value of four digits in each layout but `ALWAYS_FIVE_DIGITS`.
+"""
 
 QUANTITY, PRICE = "QUANTITY", "PRICE"
 """What the value is, for a product with a unit."""
@@ -56,7 +61,8 @@ def read(text: str, layout: str) -> ScaleLabel | None:
     if not (found and is_gtin(code)):
         return None
     scale_code, verifier, value = found.groups()
-    return ScaleLabel(scale_code, int(value), layout == FIVE_DIGITS or int(verifier) == verifier_of(value))
+    has_verifier = layout not in (FIVE_DIGITS, ALWAYS_FIVE_DIGITS)
+    return ScaleLabel(scale_code, int(value), not has_verifier or int(verifier) == verifier_of(value))
 
 
 def verifier_of(value: str) -> int:

@@ -59,3 +59,9 @@ def test_a_sale_price_above_the_price_is_not_charged(api, price, charged):
     key = api.call("POST", "/products", sku=sku, name="Lamp", price=10, sale_price=8, tracked=False)["product_id"]
     api.call("PATCH", f"/products/{key}", price=price)
     assert api.sell({"product_id": key, "quantity": 1})["total"] == charged
+
+
+@pytest.mark.usefixtures("during_upgrade")
+def test_a_layout_that_the_previous_release_lacks_waits_for_the_upgrade(api):
+    refusal = api.call("PATCH", "/shop", status=409, scale_label_layout="ALWAYS_FIVE_DIGITS")
+    assert refusal["code"] == "UPGRADE_UNFINISHED"

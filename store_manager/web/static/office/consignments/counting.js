@@ -284,11 +284,12 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     lines: [...rows].sort((a, b) => rankOf(a) - rankOf(b)),
     typedOf: (row) => row.typed,
     onType: (product, typed) => tally.type(product, typed),
-    onRemove: (product) => tally.type(product, ""),
+    onRemove: (product) => tally.remove(product),
     drawLines: (some) => h("ul", { class: "goods-lines" }, some.map(drawRow)),
     noteOf: (product) => t("of_limit", { quantity: showUnits(rowById.get(product.product_id)?.limit ?? 0, product) }),
     sumOf,
     showsLines: showsApart,
+    keepsEmpty: true,
     isFixed: true,
     disabled,
   });

@@ -9,9 +9,10 @@ import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { nameCell, nameOf } from "../goods/catalogue.js";
 import { focusPicker, Picker } from "../goods/picker.js";
-import { StyleList, useFamilies, useStyles } from "../goods/styles.js";
+import { foldStyles, StyleList, useFamilies, useStyles } from "../goods/styles.js";
 import { isMeant, removeButton, scanPrompt } from "../goods/tally-view.js";
 import { unitOf } from "../goods/units.js";
+import { thumbnail } from "../products/cells.js";
 import { Section } from "../section.js";
 import { addUnits, parseQuantity, typeQuantity } from "./lines.js";
 import { idOf } from "./list.js";
@@ -19,7 +20,7 @@ import { input, linkButton } from "./parts.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @import { Consignment, DraftLine, Item } from "./lines.js" */
-/** @import { Styles } from "../goods/styles.js" */
+/** @import { Product } from "../goods/catalogue.js" */
 /** @import { Row } from "../products/rows.js" */
 /** @import { Area } from "./parts.js" */
 /** @typedef {{ note: string | null, expected_on: string | null }} Details */
@@ -35,7 +36,7 @@ import { input, linkButton } from "./parts.js";
  * @property {string} location Whose stock the grids show.
  * @property {(lines: DraftLine[], change: (changes: Partial<DraftLine>) => void) => ComponentChildren} [styleFieldsOf]
  * @property {(lines: DraftLine[]) => ComponentChildren} [sumOf] What a style shows beside its units.
- * @property {(choose: (row: Row) => void, styles: Styles) => ComponentChildren} [propose] Draws products to choose from.
+ * @property {(choose: (row: Row) => void, families: string[]) => ComponentChildren} [propose] Draws products to choose from, given the styles that are listed.
  * @property {ComponentChildren} [total]
  * @property {ComponentChildren} [children] The fields above the lines.
  */
@@ -164,7 +165,12 @@ export function DraftEditor(props) {
     h(
       "li",
       { key: line.product.product_id },
-      nameCell(line.product),
+      h(
+        "div",
+        { class: "pictured-line" },
+        thumbnail({ name: line.product.name, products: [/** @type {Product} */ (line.product)] }),
+        nameCell(line.product),
+      ),
       h("div", { class: "line-fields" }, fieldsOf(line, changerOf([line]))),
       removeButton(line.product, () => onRemove(line.product)),
     );
@@ -183,7 +189,10 @@ export function DraftEditor(props) {
     sumOf,
     location: props.location,
   });
-  const proposals = propose?.(choose, styles);
+  const proposals = propose?.(
+    choose,
+    foldStyles(withFamilies(lines), styles.chosen).folded.map((style) => style.family),
+  );
   const isEmpty = lines.length + styles.chosen.length === 0;
 
   return h(

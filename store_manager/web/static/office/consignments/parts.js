@@ -154,7 +154,7 @@ export function history(area, consignment, more) {
         step.action === "ARRIVAL" &&
           may("draw_barcode") &&
           step.items.some((item) => item.quantity) &&
-          h("a", { href: `${href("labels")}?${area}=${id}&step=${step.step}` }, t("print_labels")),
+          h("p", null, linkButton(`${href("labels")}?${area}=${id}&step=${step.step}`, t("print_labels"))),
         more?.(index),
       ],
     }),

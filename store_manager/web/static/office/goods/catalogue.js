@@ -34,8 +34,8 @@ export const nameCell = (product, view) =>
     h("span", { class: "soft small" }, product.sku),
   );
 
-/** Return every product of a category or family. @param {{ category?: string, family?: string }} filter */
-export async function listAll(filter) {
+/** Return every product of a selection or family. It stops early once it has more than `max`. @param {import("./facets.js").Selection & { family?: string }} filter */
+export async function listAll(filter, max = Infinity) {
   /** @type {Product[]} */
   const products = [];
   /** @type {string | null} */
@@ -45,7 +45,7 @@ export async function listAll(filter) {
     const page = await call("GET", "/products", { query: { ...filter, cursor, limit: 100 } });
     products.push(...page.products);
     cursor = page.next;
-  } while (cursor);
+  } while (cursor && products.length <= max);
   return products.sort(byName);
 }
 

@@ -72,7 +72,7 @@ export function Picker({ onPick, onBusy, takesPacks, styles }) {
       );
       const hasMore = Boolean(next) || rows.length > MAX_MATCHES;
       if (rows.length === 1 && products.length > 1 && !hasMore) {
-        styles?.choose(rows[0].name);
+        await styles?.choose(rows[0].name);
       } else {
         show(rows.length ? { text, matches: rows.slice(0, MAX_MATCHES), hasMore } : { text, failure: t("no_match") });
       }
@@ -145,7 +145,7 @@ export function Picker({ onPick, onBusy, takesPacks, styles }) {
     try {
       const [product, sibling] = choice?.products ?? [];
       if (sibling) {
-        styles?.choose(String(product.family));
+        await styles?.choose(String(product.family));
       } else if (product) {
         await pick(product, product.unit ? null : 1);
       }
@@ -225,7 +225,7 @@ export function choiceButton(row, onClick, note) {
   const name = products.length > 1 ? row.name : nameOf(products[0]);
   return h(
     "button",
-    { key: row.key, type: "button", class: "quiet", "aria-label": name, onClick },
+    { key: row.key, type: "button", class: "quiet", onClick },
     thumbnail(row),
     h("span", { class: "named" }, h("span", null, name), h("span", { class: "soft small" }, note ?? kind)),
   );

@@ -17,6 +17,7 @@ import { parseUnits, showUnits } from "./units.js";
  * @property {(product: Item) => string} [noteOf] What a cell shows in place of the stock.
  * @property {(text: string, product: Item) => number | null} [parse] Reads a cell that holds no quantity of goods.
  * @property {boolean} [takesZero] Whether 0 is a quantity, as in a count.
+ * @property {boolean} [keepsEmpty] An empty cell keeps its line.
  * @property {boolean} [disabled]
  */
 
@@ -100,7 +101,11 @@ export function SizeGrid(props) {
         "aria-invalid": units === null,
         onInput: (event) => onType(product, event.currentTarget.value),
         onFocus: (event) => event.currentTarget.select(),
-        onBlur: (event) => text !== undefined && holdsNothing(event.currentTarget.value, product) && onRemove(product),
+        onBlur: (event) =>
+          text !== undefined &&
+          !props.keepsEmpty &&
+          holdsNothing(event.currentTarget.value, product) &&
+          onRemove(product),
         onKeyDown: (event) => onKeyDown(event, product),
       }),
       (noteOf || location) && h("span", { class: "cell-note" }, (noteOf ?? stockOf)(product)),

@@ -35,7 +35,7 @@ import { SizeGrid, totalOf } from "./size-grid.js";
 const t = texts("goods");
 
 /** @param {Product} product */
-const hasOwnStock = (product) => product.tracked !== false && !product.pack_of;
+export const hasOwnStock = (product) => product.tracked !== false && !product.pack_of;
 
 /** Return which styles people have chosen, and which one is open. The picker and the list share it. */
 export function useStyles() {
@@ -48,7 +48,7 @@ export function useStyles() {
     chosen,
     open,
     latest,
-    /** Put a style first, and the cursor into its grid. @param {string} family */
+    /** Put a style first, and the cursor into its grid. @param {string} family @returns {void | Promise<void>} */
     choose(family) {
       setChosen((all) => [...all, family]);
       setOpen({ family, takesFocus: true });
@@ -113,14 +113,14 @@ export const styleField = (label, values, set, disabled) =>
     }),
   );
 
-/** A document's lines name no family. Return a function that adds it to their products. @param {{ product_id: string }[]} items */
+/** A document's lines name no family or photo. Return a function that adds them to their products. @param {{ product_id: string }[]} items */
 export function useFamilies(items) {
   const ids = items.map((item) => item.product_id);
   const { data } = useLoad(() => readProducts(ids), [ids.join()]); // after a failure, they stay single lines
   /** @template {Item} I @param {I} item @returns {I} */
   function withFamily(item) {
     const { family, options, photo_id } = data?.get(item.product_id) ?? {};
-    return family ? { ...item, family, options, photo_id } : item;
+    return data?.has(item.product_id) ? { ...item, family, options, photo_id } : item;
   }
   return withFamily;
 }

@@ -14,9 +14,10 @@ import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
+import { labelsButton } from "../labels/links.js";
 import { Finding } from "../section.js";
 import { explainProblem, undoBatches } from "./batches.js";
-import { nameCell, nameOf } from "./catalogue.js";
+import { byName, nameCell, nameOf } from "./catalogue.js";
 import { focusPicker, Picker } from "./picker.js";
 import { StyleList, styleField, useStyles } from "./styles.js";
 import { Tally } from "./tally.js";
@@ -304,7 +305,8 @@ function Result({ booked, isCount, title }) {
       t(kept.length ? "undone_partly" : "undone", { names: kept.join(", ") }),
     );
   }
-  const rows = booked.map(({ line: { product, typed }, result }) => {
+  const inOrder = [...booked].sort((one, other) => byName(one.line.product, other.line.product));
+  const rows = inOrder.map(({ line: { product, typed }, result }) => {
     const before = Number(result.from?.quantity ?? 0);
     const after = Number(result.to?.quantity ?? 0);
     const change = isCount ? after - before : Number(parseUnits(typed, product));
@@ -329,6 +331,11 @@ function Result({ booked, isCount, title }) {
         { title: t("now"), isNumber: true, cell: (row) => showUnits(row.after, row.product) },
       ],
     }),
-    may("take_back_batch") && h("div", { class: "buttons" }, h(Action, { run: undo, class: "quiet" }, t("undo"))),
+    h(
+      "div",
+      { class: "buttons" },
+      !isCount && labelsButton(rows.map((row) => ({ product_id: row.product.product_id, copies: row.change }))),
+      may("take_back_batch") && h(Action, { run: undo, class: "quiet" }, t("undo")),
+    ),
   ];
 }

@@ -18,6 +18,8 @@ import { actionOf, sendBatch } from "../goods/batches.js";
  * @property {Row[]} refused
  * @property {string[]} [lostPromotions] Those that name a category which a product leaves.
  * @property {Pick<Schema<"Batch">, "put_aside">[]} [arrivals] By batch, the orders that its goods are for.
+ * @property {{ product_id: string, copies: number }[]} [received] The units that a delivery has added, for their labels.
+ * @property {string[]} [orderIds] The purchase orders against which it has added them.
  * @property {(Fields | null)[][]} seen By batch and line, the values that were replaced, or would be.
  */
 
@@ -85,6 +87,9 @@ export async function sendLines(sheet, { preview, countedAt, onProgress }) {
     if (batch.put_aside !== undefined) {
       outcomes.arrivals = [...(outcomes.arrivals ?? []), { put_aside: batch.put_aside }];
     }
+    if (preview && sheet.kind === "delivery") {
+      noteReceived(outcomes, batch, lines);
+    }
     outcomes.seen[index] = batch.lines.map((line) => line.from);
     for (const [place, line] of batch.lines.entries()) {
       if (isShown[place]) {
@@ -93,6 +98,20 @@ export async function sendLines(sheet, { preview, countedAt, onProgress }) {
     }
   }
   return outcomes;
+}
+
+/** @param {Outcomes} outcomes @param {Schema<"Batch">} batch @param {{ values: Fields }[]} lines */
+function noteReceived(outcomes, batch, lines) {
+  outcomes.received ??= [];
+  outcomes.orderIds ??= [];
+  for (const [place, { outcome, product_id, to }] of batch.lines.entries()) {
+    const { delta } = lines[place].values;
+    if (outcome !== "refused" && to?.purchase_order_id) {
+      outcomes.orderIds.push(String(to.purchase_order_id));
+    } else if (outcome !== "refused" && product_id && delta > 0) {
+      outcomes.received.push({ product_id, copies: delta });
+    }
+  }
 }
 
 /** Count a row, and keep it if it is among the first of its kind. @param {Outcomes} outcomes @param {Row} row */

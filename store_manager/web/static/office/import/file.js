@@ -11,6 +11,7 @@ import { Action } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { labelsButton } from "../labels/links.js";
 import { Finding } from "../section.js";
 import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
 import { FileCard } from "./file-card.js";
@@ -383,6 +384,7 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRows,
         h(Action, { class: "quiet", run: onLocations }, t("create_locations")),
       !isDone && sheet.has_fractions && h(Action, { class: "quiet", run: onRoundDown }, t("round_down")),
       isDone && sheet.has_new_costs && may("batch_products") && h(Action, { run: onCosts }, t("see_costs")),
+      labelsButton(outcomes.received ?? [], outcomes.orderIds),
       !invoice &&
         (refused > 0 || sheet.wrong.length > 0) &&
         h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),

@@ -10,8 +10,11 @@ import { texts } from "../../ui/texts.js";
 
 const t = texts("labels");
 
-/** The same rule as in barcode_images.py. @param {Product} product */
-const needsBarcode = ({ barcode, sku }) => !barcode && !/^[ -~]{1,16}$/.test(sku);
+/** Tell whether a code is drawn as bars. The same rule is in barcode_images.py. @param {string} code */
+export const fitsBars = (code) => /^([ -~]{1,13}|\d{14,24})$/.test(code);
+
+/** @param {Product} product */
+const needsBarcode = ({ barcode, sku }) => !barcode && !fitsBars(sku);
 
 /** Return a random UPC-A that begins with 4. GS1 keeps those for a shop's own use, and scales use others. */
 export function makeBarcode() {

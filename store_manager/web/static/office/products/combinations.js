@@ -8,7 +8,7 @@ import { makeSku } from "./values.js";
 /** @typedef {Record<string, string>} Combination The value of each option, by its name. */
 
 /** A label shows a longer SKU as a QR code. */
-const MAX_SKU = 16;
+const MAX_SKU = 13;
 
 /** Return the address of the form that adds variants to a family. @param {string} family */
 export const familyUrl = (family) => `${href("products", "family")}?${new URLSearchParams({ name: family })}`;
@@ -57,9 +57,10 @@ export const keyOf = (options) =>
  */
 export function makeSkus(stem, combinations, taken) {
   const made = new Set();
-  return combinations.map((options) => {
-    const ends = Object.values(options).map((value) => makeSku(value, "").slice(0, 3));
-    const start = makeSku(stem, "").slice(0, Math.max(3, MAX_SKU - 4 * ends.length)) || "V";
+  const allEnds = combinations.map((options) => Object.values(options).map((value) => makeSku(value, "").slice(0, 3)));
+  const room = MAX_SKU - 1 - Math.max(...allEnds.map((ends) => ends.join("-").length));
+  const start = makeSku(stem, "").slice(0, Math.max(1, room)) || "V";
+  return allEnds.map((ends) => {
     const usual = [start, ...ends].filter(Boolean).join("-").slice(0, MAX_SKU);
     let sku = usual;
     for (let number = 2; taken.has(sku) || made.has(sku); number++) {

@@ -20,10 +20,12 @@ import { costLabel, parseCost, unitsInput } from "../goods/units.js";
 import { iconButton } from "../section.js";
 import { findOrAddSupplier, listSuppliers, SupplierForm } from "../suppliers/form.js";
 import { partiesOf } from "./list.js";
+import { Proposals } from "./proposals.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Details } from "../consignments/draft.js" */
 /** @import { DraftLine } from "../consignments/lines.js" */
+/** @import { Row } from "../products/rows.js" */
 
 const t = texts("purchases");
 const goods = texts("goods");
@@ -182,6 +184,12 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   const total =
     seesCosts && lines.length > 0 && h("p", { class: "lines-total" }, t("total_is", { amount: amountOfAll(lines) }));
   const stockAt = draft?.location ?? location;
+  const supplierName = draft?.supplier_name ?? supplier?.name ?? typedName;
+  const ids = lines.map((line) => line.product.product_id);
+  /** @param {(row: Row) => void} onChoose @param {string[]} families */
+  const propose = (onChoose, families) =>
+    supplierName &&
+    h(Proposals, { key: supplierName, supplier: supplierName, location: stockAt, ids, families, onChoose });
   const options = [
     ["", t("choose")],
     ...suppliers.map((one) => [one.supplier_id, one.name]),
@@ -199,6 +207,7 @@ export function OrderDraft({ draft, known = [], supplierId }) {
       styleFieldsOf,
       sumOf,
       unitsOfScan,
+      propose,
       total,
       location: stockAt,
     },

@@ -25,7 +25,7 @@ export const DETAILS = /** @type {const} */ ([
   "language",
 ]);
 const SCALE_CHOICES = {
-  scale_label_layout: ["FIVE_DIGITS", "VERIFIER_AND_FOUR_DIGITS", "VERIFIER_AND_FIVE_DIGITS"],
+  scale_label_layout: ["FIVE_DIGITS", "ALWAYS_FIVE_DIGITS", "VERIFIER_AND_FOUR_DIGITS", "VERIFIER_AND_FIVE_DIGITS"],
   scale_label_value: ["QUANTITY", "PRICE"],
 };
 export const SCALES = /** @type {const} */ (["scale_label_layout", "scale_label_value"]);

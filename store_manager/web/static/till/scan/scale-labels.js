@@ -2,9 +2,10 @@
 
 import { cleanBarcode, isGs1Label, isGtin } from "./codes.js";
 
-/** The product's code, the verifier digit and the value in an EAN-13. @type {Record<string, RegExp>} */
+/** The product's code, the verifier digit and the value. @type {Record<string, RegExp>} */
 const LAYOUTS = {
   FIVE_DIGITS: /^(2\d{6})()(\d{5})\d$/,
+  ALWAYS_FIVE_DIGITS: /^(?:0(?=.{12}$))?(2\d{5,6})()(\d{5})\d$/,
   VERIFIER_AND_FOUR_DIGITS: /^(2\d{6})(\d)(\d{4})\d$/,
   VERIFIER_AND_FIVE_DIGITS: /^(2\d{5})(\d)(\d{5})\d$/,
 };
@@ -43,7 +44,8 @@ function verifierOf(value) {
 export function readScaleLabel(text, layout = "FIVE_DIGITS") {
   const code = cleanBarcode(text);
   const [, scaleCode, verifier, value] = LAYOUTS[layout]?.exec(code) ?? UPC_A.exec(code) ?? [];
-  const isValid = value && isGtin(code) && (layout === "FIVE_DIGITS" || Number(verifier) === verifierOf(value));
+  const hasVerifier = layout.startsWith("VERIFIER");
+  const isValid = value && isGtin(code) && (!hasVerifier || Number(verifier) === verifierOf(value));
   return isValid ? { scaleCode, value: Number(value) } : null;
 }
 
