@@ -63,7 +63,7 @@ def test_a_delivery_takes_a_style_by_keyboard_and_by_scanner_and_offers_its_labe
     search(page, family)
     page.see("Print 5 labels")
     assert [cell(page, family, name) for name in ("Navy, L", "Navy, XL")] == ["1", ""]
-    page.click("One for each unit in stock")
+    page.click("One per unit in stock")
     page.see("Print 15 labels")
     page.check("grid-labels")
     page.resize(390)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from datetime import timedelta
 from itertools import batched
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
@@ -38,8 +38,14 @@ _EDIT = re.compile(r"(?:^|; )(price|prices|open_price|sale_price|sale_from|sale_
 type Edit = tuple[str, str, str]
 
 
-def find(start: datetime, end: datetime, location: str, selection: Selection) -> list[UUID]:
-    """Return the ids of the products on sale whose price at a location has changed between two times (naive UTC).
+class PriceChanges(NamedTuple):
+    """The products that need new labels."""
+
+    product_ids: list[UUID]
+
+
+def find(start: datetime, end: datetime, location: str, selection: Selection) -> PriceChanges:
+    """Return the products on sale whose price at a location has changed between two times (naive UTC).
 
     It reads the period's changes, and three columns of all products. Raises `RequestInvalid` if changes have expired.
     """
@@ -57,7 +63,7 @@ def find(start: datetime, end: datetime, location: str, selection: Selection) ->
     for ids in batched(sorted({*edits, *timed}), ROWS_PER_READ, strict=False):
         on_sale = filter(products.is_on_sale, product_rows.find_many(ids).values())
         found += (one.product_id for one in on_sale if selection.matches(one) and is_outdated(one))
-    return found
+    return PriceChanges(found)
 
 
 def changes_label(edit: Edit, product: Product, location: str, now: datetime) -> bool:
@@ -87,9 +93,7 @@ def _price_in(prices: str, location: str) -> str | None:
 
 def _read_edits(start: datetime, end: datetime) -> dict[UUID, list[Edit]]:
     edits: dict[UUID, list[Edit]] = {}
-    cursor: str | None = encode_cursor(
-        listing_rows.position_of(UUID(int=0), min(end, clocks.now() + clocks.WORST_SKEW))
-    )
+    cursor: str | None = encode_cursor(listing_rows.position_of(UUID(int=0), end))
     while cursor:
         page = change_log.find_page(limit=ROWS_PER_READ, cursor=cursor, kind=PRODUCT, since=start)
         for change in page.items:

@@ -104,6 +104,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /brands", "GET /tags", "GET /suppliers/names", "GET /products/retired"),
         *("POST /brands/renamings", "POST /tags/renamings"),
         *("GET /categories", "GET /catalogue", "POST /catalogue/availability"),
+        "GET /catalogue/price-changes",
         *("POST /categories/renamings", "POST /users/groups/renamings"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),

@@ -205,7 +205,6 @@ export function DraftEditor(props) {
       h(Picker, { onPick, onBusy: setScanning, styles }),
       list,
       isEmpty && !proposals && scanPrompt(t("first_line")),
-      total,
       proposals,
     ),
     h(
@@ -217,6 +216,7 @@ export function DraftEditor(props) {
     h(
       "div",
       { class: "buttons draft-end" },
+      total,
       linkButton(draft ? href(area, idOf(draft)) : href(area), texts("ui")("cancel")),
       h(Action, { run: onSave, disabled: isScanning }, t("save_draft")),
     ),

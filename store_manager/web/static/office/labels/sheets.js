@@ -38,7 +38,7 @@ function label({ own, ...line }, location) {
   // With the code in its address, a picture is loaded again once the product has a barcode.
   const src = product.isKit
     ? url(`/promotions/${product.product_id}/barcode.svg`)
-    : url(`/products/${own?.product_id ?? product.product_id}/barcode.svg`, own && { code });
+    : url(`/products/${own?.product_id ?? product.product_id}/barcode.svg`, { code });
   const foot = own ? [h("s", null, usual), showPrice(own.price, product)] : [h("span", null, code), usual];
   return h(
     "div",

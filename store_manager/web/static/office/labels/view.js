@@ -29,8 +29,6 @@ import { proposeLines, readRoute, SourceDialog } from "./sources.js";
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Line } from "./lines.js" */
 
-export { MAX_LABELS };
-
 const t = texts("labels");
 const PAPER_KEY = "store-manager.label-paper";
 
@@ -164,7 +162,7 @@ function Labels({ first, archived }) {
     h(Picker, { onPick, takesPacks: true, styles: { ...styles, choose: chooseStyle } }),
     h(
       "div",
-      { class: "buttons" },
+      { class: "buttons label-sources" },
       may("find_price_changes") && sourceButton("prices", "percent"),
       sourceButton("selection", "products"),
     ),

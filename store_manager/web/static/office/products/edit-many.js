@@ -22,7 +22,7 @@ import { NameField, TagsField } from "../goods/name-fields.js";
 import { showPrice, showUnits } from "../goods/units.js";
 import { MAX_SHOWN_ROWS, sendLines } from "../import/batches.js";
 import { useProgress } from "../import/progress.js";
-import { MAX_LABELS } from "../labels/view.js";
+import { labelsUrl, MAX_LABELS } from "../labels/links.js";
 import { readArchiveWarning } from "./archive-warning.js";
 import { linesOf } from "./edit-lines.js";
 import { REFERENCE, undoEdit } from "./edits.js";
@@ -75,7 +75,7 @@ export function Selection({ selected, onClear, onChanged }) {
     if (selected.size > MAX_LABELS) {
       throw new Mistake(t("too_many_labels", { max: MAX_LABELS }));
     }
-    location.hash = `${href("labels")}?${new URLSearchParams([...selected].map((id) => ["product", id]))}`;
+    location.hash = labelsUrl([...selected].map((product_id) => ({ product_id })));
   }
 
   if (selected.size > 0) {

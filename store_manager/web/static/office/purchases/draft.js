@@ -123,19 +123,14 @@ export function OrderDraft({ draft, known = [], supplierId }) {
     const hasPacks = Number(parseQuantity(packSize, product)) > 1;
     const amount = amountOf(line, places);
     return [
+      quantityInput(line, change),
       numberInput(withUnit(t("pack_size"), product), product, packSize, (text) =>
         change({ packSize: text, packs: undefined }),
       ),
-      numberInput(
-        t("packs"),
-        product,
-        hasPacks ? packs : "",
-        (text) => change({ packs: text, quantity: quantityOfPacks(text, line) }),
-        {
-          disabled: !hasPacks,
-        },
-      ),
-      quantityInput(line, change),
+      hasPacks &&
+        numberInput(t("packs"), product, packs, (text) =>
+          change({ packs: text, quantity: quantityOfPacks(text, line) }),
+        ),
       seesCosts && [
         numberInput(costLabel(product), product, cost, (text) => change({ cost: text }), {
           "aria-invalid": parseCost(cost) === null,
