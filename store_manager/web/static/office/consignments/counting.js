@@ -2,6 +2,7 @@
 
 import { beep } from "../../shared/beep.js";
 import { linesOfStyle } from "../../shared/families.js";
+import { Refused } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { decimalInput, parseMoney } from "../../ui/formats.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
@@ -14,6 +15,7 @@ import { focusPicker, Picker } from "../goods/picker.js";
 import { StyleList, useFamilies, useStyles } from "../goods/styles.js";
 import { discardList, isMeant, useTally } from "../goods/tally-view.js";
 import { costLabel, parseCost, parseUnits, showUnits, unitsInput } from "../goods/units.js";
+import { askIfCounted } from "./counted.js";
 import { numberInput, withUnit } from "./draft.js";
 import { itemOf } from "./lines.js";
 import { idOf } from "./list.js";
@@ -21,7 +23,7 @@ import { input, isOvertaken, nameProducts, overtakenNotice, requireOpen } from "
 
 /** @import { Consignment, Item } from "./lines.js" */
 /** @import { Area } from "./parts.js" */
-/** @typedef {{ product_id: string, quantity?: number, unit_cost?: string, free?: number, damaged?: number }} Counted */
+/** @typedef {{ product_id: string, quantity?: number, unit_cost?: string, free?: number, damaged?: number, already_counted?: number }} Counted */
 /** @typedef {{ body: { items: Counted[], note?: string, freight?: string, allow_more?: boolean, replace?: boolean }, version: number, summary: string[] }} Request */
 /**
  * @template {Consignment} C
@@ -183,8 +185,9 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     return { body, version: Number(consignment.version), summary };
   }
 
-  async function book() {
-    const request = pending?.request ?? (await prepare());
+  /** @param {Request} [answered] The request again, with the answers that the server has asked for. */
+  async function book(answered) {
+    const request = answered ?? pending?.request ?? (await prepare());
     if (!request) {
       return;
     }
@@ -194,6 +197,13 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
       await tally.bookAtOnce(request, (stored, key) => send({ ...stored, key }));
     } catch (error) {
       setBooking(false);
+      if (error instanceof Refused && error.problem.surpluses) {
+        const items = await askIfCounted(error.problem.surpluses, request.body.items, rows);
+        if (items) {
+          await book({ ...request, body: { ...request.body, items } });
+        }
+        return;
+      }
       if (!isOvertaken(error)) {
         throw nameProducts(error, consignment);
       }
@@ -343,6 +353,6 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     mayReplace && h("label", { class: "check" }, replacement, t("replace")),
     wasOvertaken && overtakenNotice(area, consignment),
     pending && !isBooking && h(Notice, { kind: "warn" }, goods("pending", { button: t(`${step}_book`) })),
-    h("div", { class: "buttons" }, h(Action, { run: book, disabled: isScanning }, t(`${step}_book`))),
+    h("div", { class: "buttons" }, h(Action, { run: () => book(), disabled: isScanning }, t(`${step}_book`))),
   ];
 }
