@@ -26,6 +26,7 @@ from store_manager.services.batches import (
     column_choices,
     history_lines,
     purchase_lines,
+    records,
     restored_products,
     runs,
 )
@@ -59,9 +60,6 @@ if TYPE_CHECKING:
 
 MAX_NAME = 80
 """How much of a file's name its reference has."""
-
-MAX_SEARCHED = 1_000
-"""Among how many of the latest batches the name of a file is searched."""
 
 MAX_REASONS = 3
 """How many reasons a refusal gives for the rows that were skipped."""
@@ -333,22 +331,9 @@ def _no_rows_error(sheet: Sheet) -> SpreadsheetUnreadable:
     return SpreadsheetUnreadable(message, reason=fault.reason, **sheet.layout.explain())
 
 
-def find_references(name: str) -> list[str]:
-    """Return the references of the latest imports from a file with this name that are not undone."""
-    latest = islice(find_batches(None), MAX_SEARCHED)
-    standing = (header.reference or "" for header in latest if not header.taken_back_at)
-    return [one for one in dict.fromkeys(standing) if one.rpartition(" ")[0] == name[:MAX_NAME]]
-
-
-def find_batches(reference: str | None) -> Iterator[BatchLine]:
-    """Yield all batches, or those with this reference, newest first."""
-    cursor: str | None = None
-    while True:
-        page = runs.find_page(limit=100, cursor=cursor, reference=reference)
-        yield from page.items
-        cursor = page.next
-        if cursor is None:
-            return
+def find_batches(reference: str) -> Iterator[BatchLine]:
+    """Yield the batches with this reference, newest first."""
+    return records.list_heads(records.scopes_of(reference)[-1])
 
 
 def split(sheet: Sheet) -> Iterator[tuple[int, list[Line]]]:

@@ -13,6 +13,7 @@ from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import column_choices
 from store_manager.services.stock import balances
 from store_manager.services.valuation import shown_values
+from tests.support.shop.purchasing import item, purchase
 from tests.support.shop.shops import find_product, new_key, new_product
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice, with_scan
 
@@ -287,6 +288,21 @@ def test_the_api_asks_about_an_invoice_and_shows_a_clerk_no_cost(cola, post, cli
     assert (asked["items"][0]["likely_case_sizes"], matches["matches"][0]["accepted_cost"]) == ([24], None)
     assert ("0.50" in str(asked), "12.00" in str(asked)) == (False, False)
     assert first(post(invoice, case_sizes='{"1": 24}'), "delta", "unit_cost") == [48, None]
+
+
+def test_a_remembered_case_size_needs_a_cost_or_a_purchase_order(api, cola, script, post):
+    supplier = ("--supplier", cola.supplier)
+    script(f"SKU,Delivered,Unit cost¶{cola.sku},1,12.00", *supplier, "--case-size", "2=24")
+    cans = f"SKU,Received¶{cola.sku},48"
+    assert "--case-size 2=1" in script(cans, *supplier, status=1)
+    [asked] = post(cans, supplier=cola.supplier)["items"]
+    assert (asked["reason"], asked["likely_case_sizes"], held(cola)[0]) == ("no_unit", [24, 1], 24)
+
+    order = purchase(api, item(str(cola.product_id), 48, unit_cost="0.50")).sent()
+    against_order = (*supplier, "--purchase-order", order.draft["number"])
+    assert "--case-size 2=1" in script(cans, *against_order, "--allow-more", status=1)
+    script(f"SKU,Received¶{cola.sku},2", *against_order)
+    assert held(cola)[0] == 24 + 48
 
 
 def test_weighed_goods_without_a_unit_are_asked_about(script, dialogue, post):

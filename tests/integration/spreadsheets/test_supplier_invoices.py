@@ -251,6 +251,8 @@ def test_a_manager_adds_the_costs_of_an_invoice_that_a_clerk_has_booked(book, mu
     book(invoice, "--goods", "arrived")
     assert held(mug.product_id) == (20, "45.00")
     undo()
+    assert held(mug.product_id) == (20, "40.00")
+    undo(ago=1)
     assert held(mug.product_id) == (10, "20.00")
 
 

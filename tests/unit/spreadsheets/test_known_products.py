@@ -119,6 +119,38 @@ def test_a_remembered_size_that_no_cost_confirms_is_a_question(row, kind, is_man
         assert (sheet.accepted, bool(sheet.new_matches)) == (1, kind == "costs" or not is_manager)
 
 
+def shop_remembering(product, size, **more):
+    match = SupplierMatch(code=product.sku, product_id=product.product_id, case_size=size)
+    return store_of(product, recall_matches=lambda _: {product.sku: match}, **more)
+
+
+@pytest.mark.parametrize(
+    ("product", "size", "cells", "hints", "delta"),
+    [
+        (COLA, 24, "48,", {}, None),
+        (COLA, 24, "2,12.00", {}, 48),
+        (COLA, 1, "48,", {}, 48),
+        (COLA, 24, "48,", {"case_sizes": {2: 1}}, 48),
+        (COLA, 24, "48,0.50", {"accept_all_costs": True}, None),
+        (COLA, 24, "2,12.00", {"accept_all_costs": True}, 48),
+        (COLA.replace(cost=None), 24, "48,0.50", {}, None),
+        (COLA.replace(cost=None), 24, "2,12.00", {}, 48),
+        (LEEKS, 1000, "12000,", {}, None),
+    ],
+)
+def test_a_remembered_size_multiplies_a_delivery_only_if_its_cost_is_that_of_a_case(product, size, cells, hints, delta):
+    content = f"{HEADER}{product.sku},{product.name},{cells}"
+    with read(content, shop_remembering(product, size), supplier="Acme", **hints) as sheet:
+        [line], [item] = sheet.lines, sheet.items
+    assert (item.reason, None if line.refused else line.values["delta"]) == (None if delta else "no_unit", delta)
+
+
+def test_the_answer_for_a_row_without_a_cost_holds_for_the_later_rows_of_its_file():
+    content = f"{HEADER}A2,Cola,2,¶A2,Cola,1,"
+    with read(content, shop_remembering(COLA, 24), supplier="Acme", case_sizes={2: 24}) as sheet:
+        assert [(line.refused, line.values["delta"]) for line in sheet.lines] == [(False, 48), (False, 24)]
+
+
 @pytest.mark.parametrize("kind", ["stock", "products"])
 def test_kilograms_are_never_rounded_down_to_grams(kind):
     assert wrong_of("SKU,Stock¶A3,9.4", target=STORE, kind=kind, round_down=True) == [("B2", "not_whole")]
@@ -170,7 +202,7 @@ def test_a_count_of_weighed_goods_without_a_unit_is_said_to_be_in_grams(row, is_
 def test_a_weight_that_version_1_3_has_remembered_still_holds():
     match = SupplierMatch(code="A3", product_id=LEEKS.product_id, case_size=600)
     shop = store_of(LEEKS, recall_matches=lambda _: {"A3": match})
-    assert values_of("SKU,Delivered¶A3,2", target=shop, supplier="Acme")[0]["delta"] == 1200
+    assert values_of("SKU,Delivered,Unit cost¶A3,2,0.96", target=shop, supplier="Acme")[0]["delta"] == 1200
 
 
 @pytest.mark.parametrize(

@@ -17,12 +17,12 @@ EAN = "4006381333931"
 
 
 def product(sku, name, **values):
-    return Product().replace(product_id=uuid4(), sku=sku, name=name, price=Decimal(50), **values)
+    return Product().replace(product_id=uuid4(), sku=sku, name=name, **{"price": Decimal(50)} | values)
 
 
 GOODS = (
     product("A1", "Mug", barcode=EAN, supplier="Acme", supplier_sku="AC-77", pack_size=6),
-    product("A2", "Cola can", supplier="Acme", supplier_sku="1001", pack_size=24),
+    product("A2", "Cola can", supplier="Acme", supplier_sku="1001", pack_size=24, price=Decimal(15)),
     product("1001", "Teapot"),
     product("2002", "Tomato can", barcode="96385074"),
     product("B", "Brie", unit="g", price_per=1000),

@@ -210,7 +210,7 @@ class SupplierReader(GoodsReader):
         """Tell whether a row may count single units, although it was read with a remembered case size.
 
         The cost of a single unit, divided by that size, is unusually low. That goes unnoticed if the goods are free,
-        or if the user may not see the known costs. For such a user, a billed cost up to the selling price is doubtful.
+        if all costs are accepted, or if the user sees no known cost. Then a billed cost that suits a unit is doubtful.
         """
         case_size = row.item.case_size or 1
         if case_size == 1 or product.unit:
@@ -220,7 +220,8 @@ class SupplierReader(GoodsReader):
             return False
         if cost == 0:
             return True
-        return not self.target.shows_costs and cost * case_size <= product.price
+        is_checked = known_costs.has_visible_cost(product, self.target) and not self.hints.accept_all_costs
+        return not is_checked and self._find_cost_question(cost * case_size, product) is None
 
     def keep_total(self, row: Row, price_per: int, count: int) -> None:
         """Keep a row's total exact: the last unit takes the cents that a cost with four decimal places would lose.

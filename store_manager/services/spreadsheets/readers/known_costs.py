@@ -56,6 +56,11 @@ def find_question(cost: Decimal, product: Product, target: Target, language: str
     )
 
 
+def has_visible_cost(product: Product, target: Target) -> bool:
+    """Tell whether a cost can be compared with one that the store knows, and not only with the selling price."""
+    return bool(_list_visible_costs(product, target))
+
+
 def _list_visible_costs(product: Product, target: Target) -> list[Decimal]:
     """Return the product's costs, if the user may see them. A cost of 0 counts as unknown."""
     stored_costs = [cost for cost in (product.cost, product.purchase_cost) if cost]

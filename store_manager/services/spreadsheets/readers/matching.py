@@ -80,6 +80,9 @@ class Matcher:
         self._matches_of = cache(lambda supplier: self._target.recall_matches(supplier) if supplier else {})
         self._ahead, self._read_until = source.rows(), 0
         self._products: dict[tuple[str, Any], Product | None] = {}
+        self._sized_skus: set[str] = set()
+        """The products for which a person has answered with a case size in this file."""
+        self._find_order = cache(self._target.find_order)
 
     def find(self, row: Row) -> Product | None:
         """Return the product of a row, and fill its `item`. Reports a question, and raises Skip for a row to leave out.
@@ -106,6 +109,8 @@ class Matcher:
         row.item.candidates = []
         row.item.case_size = self._find_case_size(row, supplier, product, None if answered_sku else match)
         self._learn_answers(row, code, match)
+        if row.number in self._hints.case_sizes and not self._may_count_otherwise(row):
+            self._sized_skus.add(product.sku)
         return product
 
     def _skip_if_left_out(self, row: Row, code: str, match: SupplierMatch | None) -> None:
@@ -319,6 +324,7 @@ class Matcher:
         | a person has answered with a size                     | that size                                       |
         | the file is the shop's own, not a supplier's          | None                                            |
         | a size is remembered, but the row may count otherwise | None; for cases of several pieces, it is asked  |
+        | neither a cost nor an order can confirm that size     | the same                                        |
         | a size is remembered                                  | that size                                       |
         | the row counts cases                                  | the size that the product tells, if any         |
         """
@@ -339,11 +345,27 @@ class Matcher:
 
     def _check_remembered_size(self, row: Row, product: Product, size: int) -> int | None:
         """Return a remembered case size if it holds for a row. If in doubt, a row of pieces is asked what it counts."""
-        if not size or not self._may_count_otherwise(row):
+        if not size or not (self._may_count_otherwise(row) or self._is_unconfirmed(row, product, size)):
             return size
         if size > 1 and not product.unit:
             units.ask_whether_cases(row, size)
         return None
+
+    def _is_unconfirmed(self, row: Row, product: Product, size: int) -> bool:
+        """Tell whether a remembered size would multiply a delivery's row that names no unit, on no other evidence.
+
+        A cost is checked later. A purchase order confirms the size if it has just these units, or still lacks them.
+        """
+        layout = self._source.sheet.layout
+        would_multiply = size > 1 and units.name_counted(row) in ("", units.UNNAMED)
+        if layout.kind.name != DELIVERY or not would_multiply:
+            return False
+        if _list_costs(row) or product.sku in self._sized_skus:
+            return False
+        order = self._find_order(layout.purchase_order) if layout.purchase_order else None
+        ordered = order.lines.get(product.product_id) if order else None
+        delivered_units = (row.copy_aside().get("received") or 0) * size
+        return ordered is None or delivered_units not in (ordered.row.quantity, ordered.lacking)
 
     def _may_count_otherwise(self, row: Row) -> bool:
         """Tell whether a row may not count as its supplier bills, and no cost would show that. Its size is its own.
@@ -352,8 +374,7 @@ class Matcher:
         """
         counted = units.name_counted(row)
         kind = self._source.sheet.kind.name
-        aside = row.copy_aside()
-        costs = [Decimal(cost) for cost in map(aside.get, COST_FIELDS) if cost]
+        costs = _list_costs(row)
         if kind == PURCHASES:
             lacks_unit_and_cost = not counted and not any(costs)
             return counted == units.UNNAMED or lacks_unit_and_cost
@@ -416,6 +437,11 @@ def variant_in(row: Row) -> str:
     """Return PrestaShop's id of a variant, which is 0 for a product without variants."""
     variant: str = row.get("variant_id") or ""
     return "" if variant == "0" else variant
+
+
+def _list_costs(row: Row) -> list[Decimal]:
+    """Return those of a row's costs and totals that can be read."""
+    return [Decimal(cost) for cost in map(row.copy_aside().get, COST_FIELDS) if cost]
 
 
 def _label_item(row: Row) -> None:
