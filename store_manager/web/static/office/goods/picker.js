@@ -4,9 +4,9 @@
 import { beep } from "../../shared/beep.js";
 import { CameraPicture, hasCamera } from "../../shared/camera.js";
 import { Keystrokes, likeliest } from "../../shared/keystrokes.js";
-import { call, Refused } from "../../ui/api.js";
+import { call, Refused, Unanswered } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
-import { h, useId, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
+import { h, useEffect, useId, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
 import { thumbnail } from "../products/cells.js";
@@ -16,9 +16,12 @@ import { nameOf } from "./catalogue.js";
 /** @import { Product } from "./catalogue.js" */
 /** @import { Row } from "../products/rows.js" */
 /** @typedef {{ text: string, failure?: string, matches?: Row[], hasMore?: boolean }} Lookup */
+/** @typedef {{ text: string, at: string }} KeptScan */
+/** @typedef {{ scans: KeptScan[], keep: (text: string) => void, drop: (scan: KeptScan) => void }} Later */
 
 const t = texts("goods");
 const counter = texts("counter");
+const RETRY_MS = 3000;
 const MAX_MATCHES = 12;
 /** Enough products for several styles. */
 const MAX_FOUND = 100;
@@ -28,42 +31,43 @@ const MAX_FOUND = 100;
  * Mistake. `onBusy` tells whether scans are waiting.
  * A pack stands for the units of its base product, unless the caller `takesPacks`.
  * With `styles`, a name that finds several variants of a style opens its grid.
- * @param {{ takesPacks?: boolean, styles?: import("./styles.js").Styles, onPick: (product: Product, units: number | null) => void, onBusy?: (isBusy: boolean) => void }} props
+ * With `later`, scans wait there while the server does not answer. `onPick` then also gets their time.
+ * @param {{ later?: Later, takesPacks?: boolean, styles?: import("./styles.js").Styles, onPick: (product: Product, units: number | null, at?: string) => void, onBusy?: (isBusy: boolean) => void }} props
  */
-export function Picker({ onPick, onBusy, takesPacks, styles }) {
+export function Picker({ onPick, onBusy, takesPacks, styles, later }) {
   const id = useId();
   const field = useRef(/** @type {HTMLInputElement | null} */ (null));
   const queue = useRef({ last: Promise.resolve(), waiting: 0, keys: new Keystrokes() }).current;
   const [open, setOpen] = useState(/** @type {Lookup[]} */ ([]));
   const [isCameraOn, setCameraOn] = useState(false);
   // A scan may end long after the drawing in which it began.
-  const latest = useRef({ onPick });
-  latest.current = { onPick };
+  const latest = useRef({ onPick, later });
+  latest.current = { onPick, later };
   /** @param {Lookup} lookup */
   function show(lookup) {
     setOpen((others) => [...others, lookup]);
     beep(lookup.failure ? "bad" : "ask");
   }
 
-  /** @param {Product} product @param {number | null} units */
-  async function pick(product, units) {
+  /** @param {Product} product @param {number | null} units @param {string} [at] */
+  async function pick(product, units, at) {
     if (product.pack_of && !takesPacks) {
       const base = await call("GET", "/products/{product_id}", { path: { product_id: product.pack_of } });
-      latest.current.onPick(base, (units ?? 1) * Number(product.pack_units));
+      latest.current.onPick(base, (units ?? 1) * Number(product.pack_units), at);
       styles?.follow(base);
     } else {
-      latest.current.onPick(product, units);
+      latest.current.onPick(product, units, at);
       styles?.follow(product);
     }
   }
 
-  /** @param {string} text */
-  async function lookUp(text) {
+  /** Return false if the scan has to wait for the server. @param {string} text @param {string} [at] */
+  async function lookUp(text, at) {
     try {
       const scan = await call("GET", "/products/scan", { query: { code: text } }).catch(ignoreUnknown);
       if (scan) {
-        await pick(scan.product, scan.quantity);
-        return;
+        await pick(scan.product, scan.quantity, at);
+        return true;
       }
       const limit = styles ? MAX_FOUND : MAX_MATCHES;
       const { products, next } = await call("GET", "/products", { query: { search: text, limit } });
@@ -77,9 +81,43 @@ export function Picker({ onPick, onBusy, takesPacks, styles }) {
         show(rows.length ? { text, matches: rows.slice(0, MAX_MATCHES), hasMore } : { text, failure: t("no_match") });
       }
     } catch (error) {
+      if (later && error instanceof Unanswered) {
+        return false;
+      }
       show({ text, failure: explain(error) });
     }
+    return true;
   }
+
+  /** While scans wait, a new one joins them at once. @param {string} text */
+  async function lookUpOrKeep(text) {
+    if (latest.current.later?.scans.length || !(await lookUp(text))) {
+      try {
+        latest.current.later?.keep(text);
+      } catch (error) {
+        show({ text, failure: explain(error) });
+      }
+    }
+  }
+
+  // Only the tab that is shown tries again, so that two tabs don't count one scan twice.
+  const [firstKept] = later?.scans ?? [];
+  useEffect(() => {
+    let timer = 0;
+    let isWanted = Boolean(firstKept);
+    async function retry() {
+      if (!document.hidden && (await lookUp(firstKept.text, firstKept.at))) {
+        latest.current.later?.drop(firstKept);
+      } else if (isWanted) {
+        timer = window.setTimeout(retry, RETRY_MS);
+      }
+    }
+    isWanted && retry();
+    return () => {
+      isWanted = false;
+      clearTimeout(timer);
+    };
+  }, [firstKept?.text, firstKept?.at]);
 
   /** @param {Event} event */
   function onSubmit(event) {
@@ -101,7 +139,7 @@ export function Picker({ onPick, onBusy, takesPacks, styles }) {
     if (text) {
       queue.waiting++;
       onBusy?.(true);
-      queue.last = queue.last.then(() => lookUp(text)).then(() => onBusy?.(--queue.waiting > 0));
+      queue.last = queue.last.then(() => lookUpOrKeep(text)).then(() => onBusy?.(--queue.waiting > 0));
     }
   }
 

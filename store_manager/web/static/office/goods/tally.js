@@ -1,4 +1,4 @@
-// A list of products with quantities, which this browser keeps until it is booked: a delivery, a stocktake, or a
+// A list of products with quantities, which this browser keeps until it is booked: a delivery, a shelf, or a
 // step of a transfer or purchase order.
 //
 // Each line is booked once. A request and its key are stored before it is sent, and the list is locked until the
@@ -14,7 +14,7 @@ import { parseUnits, unitsInput } from "./units.js";
 /** @typedef {{ key: string, ids: string[], actionId?: string, request?: any }} Pending */
 /**
  * `extras` has what else was typed: a cost by its product's id, or a value of the whole list by its name.
- * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null }} Draft
+ * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null, waiting?: import("./picker.js").KeptScan[] }} Draft
  */
 /** @typedef {(lines: Line[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
 /** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string, batch: Schema<"Batch"> }} Booked */
@@ -40,14 +40,17 @@ export class Tally {
     };
   }
 
-  /** Add units to a product's line, and move the line to the top. @param {Item} picked @param {number | null} units */
-  add(picked, units) {
+  /**
+   * Add units to a product's line, and move the line to the top.
+   * @param {Item} picked @param {number | null} units @param {string} [scannedAt]
+   */
+  add(picked, units, scannedAt = now()) {
     const product = itemOf(picked);
     const { lines } = this.draft;
     const before = lines.find((line) => line.product.product_id === product.product_id);
     const sum = parseUnits(before?.typed || "0", product);
     const typed = units === null || sum === null ? (before?.typed ?? "") : unitsInput(sum + units, product);
-    const at = before && typed === before.typed ? before.at : now();
+    const at = before && typed === before.typed ? before.at : scannedAt;
     this.edit({ lines: [{ product, typed, at }, ...lines.filter((line) => line !== before)] });
   }
 
