@@ -99,6 +99,8 @@ BOUNDS = {
     "invoice_series": Bound(600, "50 years", 100),
     "missing_credit_notes": Bound(10_000, "10,000 refunds that wait for a credit note", 100),
     "quotes": Bound(1, "a quote with 200 lines, all promotions, and those of the quote that it replaces", 400_000),
+    "expiry_listing": Bound(100_000, "100,000 products that expire in one week", 60),
+    "reduced_labels": Bound(20_000, "200 labels a day at one location", 1_000),
     "quote_listing": Bound(10_000, "10,000 quotes a day", 200),
     "quote_listing_directory": Bound(453, "quotes on every day that is kept", 100),
     "mail_listing": Bound(10_000, "10,000 mails a day", 500),

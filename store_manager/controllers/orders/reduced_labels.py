@@ -40,7 +40,7 @@ LABEL_NEW = Input(
         "product_id": given_field(ReducedLabel.column("product_id")),
         "price": given_field(ReducedLabel.column("price"), minimum=0),
         "quantity": given_field(ReducedLabel.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
-        "valid_until": given_field(ReducedLabel.column("valid_until")),
+        "valid_until": given_field(ReducedLabel.column("valid_until"), required=False),
         **LOCATION,
     },
 )
@@ -61,7 +61,7 @@ class ReducedLabels(StoreResource):
         refuses=(ReferenceInvalid, UpgradeUnfinished),
     )
     def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
-        """Lower the price of some units of a product until a last day.
+        """Lower the price of some units of a product until a last day, by default today.
 
         Print its `code` on these units. An item of a sale that names it in `reduced_label` gets the price without
         further rights. A sale beyond the `quantity` is booked, and flagged.

@@ -58,14 +58,14 @@ SAVING_NAMES = {"en": "Reduced label", "fr": "Étiquette à prix réduit"}
 
 @dataclass(frozen=True)
 class NewLabel:
-    """A request for a label. `timezone` is that of the store."""
+    """A request for a label. `timezone` is that of the store. Without a last day, it ends today."""
 
     product_id: UUID
     location: str
     price: Decimal
     quantity: int
-    valid_until: date
     timezone: tzinfo
+    valid_until: date | None = None
 
 
 def clean_code(text: str) -> str:
@@ -97,11 +97,14 @@ def create(wanted: NewLabel, key: IdempotencyKey | None = None) -> ReducedLabel:
         key.require_same_request(first.request_digest)
         key.mark_replayed()
         return first
-    _check(wanted, today)
+    last_day = wanted.valid_until or today
+    if not today <= last_day <= today + timedelta(days=MAX_DAYS):
+        raise field_error("valid_until", f"must be from today, {today}, to {MAX_DAYS} days later")
+    _check_price(wanted)
     if sum(is_valid(one, today) for one in stored) >= MAX_VALID:
         raise field_error("location", f"already has {MAX_VALID} valid labels: withdraw some")
     taken = {one.code for one in stored}
-    codes = (f"{_prefix_of(wanted.valid_until)}{number % _NUMBERS:06}" for number in count(label_id.int))
+    codes = (f"{_prefix_of(last_day)}{number % _NUMBERS:06}" for number in count(label_id.int))
     label = ReducedLabel(
         location=wanted.location,
         code=next(code for code in codes if code not in taken),
@@ -110,7 +113,7 @@ def create(wanted: NewLabel, key: IdempotencyKey | None = None) -> ReducedLabel:
         product_id=wanted.product_id,
         price=wanted.price,
         quantity=wanted.quantity,
-        valid_until=wanted.valid_until,
+        valid_until=last_day,
         created_at=clocks.now(),
         created_by=callers.caller_name(),
     )
@@ -119,9 +122,7 @@ def create(wanted: NewLabel, key: IdempotencyKey | None = None) -> ReducedLabel:
     return label
 
 
-def _check(wanted: NewLabel, today: date) -> None:
-    if not today <= wanted.valid_until <= today + timedelta(days=MAX_DAYS):
-        raise field_error("valid_until", f"must be from today, {today}, to {MAX_DAYS} days later")
+def _check_price(wanted: NewLabel) -> None:
     product = product_rows.find(wanted.product_id)
     if product is None or not is_on_sale(product):
         problem = FieldError("product_id", f"no such product, or it is retired: {wanted.product_id}")

@@ -46,7 +46,7 @@ def offline():
 
 def test_a_label_prices_only_its_units_in_a_sale_a_receipt_a_report_and_a_return(api, reduce, today):
     label = reduce()
-    half = {"kind": "percent", "percent": 50, "products": [label["product_id"]]}
+    half = {"kind": "each", "percent": 50, "products": [label["product_id"]]}
     api.call("POST", "/promotions", name="Half price", **half)
     try:
         typed = labelled(label, 2, reduced_label=f" {label['code'].lower()} ")

@@ -31,6 +31,7 @@ from tests.support.effects import (
     accounts,
     consignments,
     events,
+    expiries,
     invoices,
     order_previews,
     promotions,
@@ -612,6 +613,20 @@ case("cancel_invoice")(lambda shop: Call(f"/invoices/{invoices.invoice(shop)['nu
 def use_quote(url, body, shop):
     items = quotes.two_lines(shop)
     return Call(url, body | {"items": items, "quote_id": quotes.save(shop, items)["quote_id"]})
+
+
+@case("adjust_stock-dated")
+def deliver_with_a_date(shop):
+    return Call(
+        f"/stocks/{shop.product(5)}/adjustments", {"delta": 2, "reason": "RECEIVED", "expires_on": expiries.day(3)}
+    )
+
+
+@case("make_sale-reduced_label")
+def sell_beyond_a_label(shop):
+    product_id = shop.product(9)
+    item = {"product_id": product_id, "quantity": 3, "reduced_label": expiries.reduce(shop, product_id)}
+    return Call("/sales", {"items": [item], "payments": [CARD]})
 
 
 case("withdraw_quote")(lambda shop: Call(f"{quotes.url_of(quotes.save(shop))}/withdrawal"))

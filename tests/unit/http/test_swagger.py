@@ -162,6 +162,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         "POST /orders/{order_id}/credit-note-waivers",
         *(f"{method} /shop/logo" for method in ("GET", "PUT", "DELETE")),
         *("POST /orders/quote.html", "POST /orders/quote/mails"),
+        *("GET /expiring-goods", "POST /reduced-labels", "GET /reduced-labels", "DELETE /reduced-labels/{code}"),
         *("POST /quotes", "GET /quotes", "GET /quotes/{quote_id}", "GET /quotes/{quote_id}/quote.html"),
         *("POST /quotes/{quote_id}/withdrawal", "POST /quotes/{quote_id}/mails"),
         *("GET /mails", "GET /mails/{mail_id}", "POST /mails/{mail_id}/retry"),
