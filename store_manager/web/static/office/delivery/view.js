@@ -10,7 +10,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
-import { readUndone, sendBatch } from "../goods/batches.js";
+import { sendBatch } from "../goods/batches.js";
 import { TallyView } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { icon } from "../icons.js";
@@ -63,20 +63,14 @@ function Document() {
 
 /** Return the references of the recent invoices whose goods are in the stock, at least in part. */
 async function listInvoiced() {
-  if (!may("list_batches")) {
+  if (!may("list_actions")) {
     return [];
   }
-  const { batches } = await call("GET", "/batches", { query: { limit: 100 }, quiet: true });
-  const recent = batches.filter(
-    (one) => OF_INVOICE.test(one.reference ?? "") && Date.now() - Date.parse(one.created_at ?? "") < RECENT_MS,
+  const { actions } = await call("GET", "/actions", { query: { limit: 100 }, quiet: true });
+  const recent = actions.filter(
+    (one) => OF_INVOICE.test(one.reference ?? "") && Date.now() - Date.parse(one.created_at) < RECENT_MS,
   );
-  const references = new Set();
-  for (const batch of recent) {
-    if (!batch.taken_back_at || (await readUndone({ batches: [batch] })) !== "all") {
-      references.add(batch.reference);
-    }
-  }
-  return [...references];
+  return [...new Set(recent.filter((one) => one.undone !== "all").map((one) => one.reference))];
 }
 
 /** An invoice may come before its goods, which must not be scanned in a second time. */

@@ -16,11 +16,12 @@ import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
 import { labelsButton } from "../labels/links.js";
 import { Finding } from "../section.js";
-import { explainProblem, undoBatches } from "./batches.js";
+import { actionOf, explainProblem } from "./batches.js";
 import { byName, nameCell, nameOf } from "./catalogue.js";
 import { focusPicker, Picker } from "./picker.js";
 import { StyleList, styleField, useStyles } from "./styles.js";
 import { Tally } from "./tally.js";
+import { askToUndo } from "./undo.js";
 import { costLabel, parseCost, parseUnits, priceUnitOf, showChange, showUnits, unitOf } from "./units.js";
 
 /** @import { Booked, Item, Line } from "./tally.js" */
@@ -250,7 +251,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       list,
       lines.length > 0 && end,
       booked.length > 0 &&
-        h(Result, { key: booked[0].batchId, booked, isCount, title: own("booked", { count: booked.length }) }),
+        h(Result, { key: booked[0].batch.batch_id, booked, isCount, title: own("booked", { count: booked.length }) }),
     ),
   ];
 }
@@ -293,10 +294,8 @@ export function useTally(name) {
 function Result({ booked, isCount, title }) {
   const [kept, setKept] = useState(/** @type {string[] | null} */ (null));
   async function undo() {
-    if (await confirm({ title: t("undo_question"), action: t("undo"), cancel: t("keep_booking") })) {
-      const ids = (await undoBatches([...new Set(booked.map((one) => one.batchId))])).map((line) => line.product_id);
-      setKept(booked.filter(({ result }) => ids.includes(result.product_id)).map(({ line }) => nameOf(line.product)));
-    }
+    const outcome = await askToUndo(actionOf(booked[0].batch), t("undo_question"));
+    setKept(outcome?.keptNames ?? null);
   }
   if (kept) {
     return h(
@@ -335,7 +334,7 @@ function Result({ booked, isCount, title }) {
       "div",
       { class: "buttons" },
       !isCount && labelsButton(rows.map((row) => ({ product_id: row.product.product_id, copies: row.change }))),
-      may("take_back_batch") && h(Action, { run: undo, class: "quiet" }, t("undo")),
+      may("undo_action") && h(Action, { run: undo, class: "quiet" }, t("undo")),
     ),
   ];
 }

@@ -1,8 +1,7 @@
-// Sends the lines of a file in batches, and undoes them. The batches have keys that follow from the file, so a file may
-// be sent again after any interruption.
+// Sends the lines of a file in batches. The batches have keys that follow from the file, so a file may be sent again
+// after any interruption.
 
-import { call, Unanswered } from "../../ui/api.js";
-import { actionOf, sendBatch } from "../goods/batches.js";
+import { actionOf, sendBatch, untilKnown } from "../goods/batches.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Spreadsheet">} Sheet */
@@ -28,32 +27,6 @@ export const MAX_SHOWN_ROWS = 200;
 
 /** The batches whose lines take `expected`. */
 const COMPARED_BATCHES = ["products", "prices", "customers", "suppliers", "arrivals"];
-
-const PAUSE_MS = 2000;
-const MAX_ATTEMPTS = 30;
-const TIMEOUT_MS = 60000;
-
-/**
- * Send a request until every line has an outcome. Throws `Unanswered` if the store stays away.
- * @param {() => Promise<Schema<"Batch">>} request @param {OnProgress} onProgress
- */
-async function untilKnown(request, onProgress) {
-  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
-    try {
-      const batch = await request();
-      if (!batch.lines.some((line) => line.outcome === "unknown" || line.taken_back === "unknown")) {
-        return batch;
-      }
-    } catch (error) {
-      if (!(error instanceof Unanswered)) {
-        throw error;
-      }
-    }
-    onProgress({ isWaiting: true });
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-  }
-  throw new Unanswered();
-}
 
 /**
  * Send the lines of a file, and return what becomes of them. A preview leaves out the lines that were done before.
@@ -124,29 +97,6 @@ function noteRow({ counts, changed, refused }, row) {
   if (row.outcome !== "unchanged" && shown.length < MAX_SHOWN_ROWS) {
     shown.push(row);
   }
-}
-
-/** Undo the batches of a reference, newest first. Count the lines by outcome. @param {string} reference @param {OnProgress} onProgress */
-export async function undo(reference, onProgress) {
-  /** @type {string[]} */
-  const ids = [];
-  let cursor = /** @type {string | null} */ (null);
-  do {
-    /** @type {Schema<"BatchPage">} */
-    const page = await call("GET", "/batches", { query: { reference, cursor, limit: BATCH_LINES } });
-    ids.push(...page.batches.map((batch) => batch.batch_id));
-    cursor = page.next;
-  } while (cursor);
-  const outcomes = [];
-  for (const [done, batch_id] of ids.entries()) {
-    onProgress({ done, all: ids.length });
-    const request = () => call("DELETE", "/batches/{batch_id}", { path: { batch_id }, timeoutMs: TIMEOUT_MS });
-    outcomes.push(...(await untilKnown(request, onProgress)).lines.map((line) => line.taken_back));
-  }
-  return {
-    undone: outcomes.filter((one) => one === "changed").length,
-    refused: outcomes.filter((one) => one === "refused").length,
-  };
 }
 
 /** Count the rows of a file by what becomes of them. Every row is in one count. @param {Sheet} sheet @param {Outcomes} outcomes */

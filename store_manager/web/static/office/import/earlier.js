@@ -3,55 +3,38 @@
 import { hasWords } from "../../shared/plain-text.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
-import { confirm } from "../../ui/dialog.js";
 import { dateTime } from "../../ui/formats.js";
 import { useListState } from "../../ui/list/address.js";
 import { list } from "../../ui/list/list.js";
-import { useLoad, usePages } from "../../ui/loading.js";
+import { usePages } from "../../ui/loading.js";
 import { Action } from "../../ui/notice.js";
 import { h, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { readUndone, undoneMark } from "../goods/batches.js";
+import { askToUndo, noteOf, undoneMark } from "../goods/undo.js";
 import { REFERENCE as EDITS, PRICE_CHANGES } from "../products/edits.js";
 import { Finding, Section } from "../section.js";
-import { undo } from "./batches.js";
 import { useProgress } from "./progress.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 
 const t = texts("import");
 
-/** Many changes have each of these references, so an undo by reference would take back all of them. */
-const SHARED_REFERENCES = [PRICE_CHANGES, EDITS];
+/** The edits of products have their own list. */
+const OF_EDITS = [PRICE_CHANGES, EDITS];
 
-/** To learn what an undo has achieved, every line has to be read. That takes too long for a file of more batches. */
-const MAX_CHECKED_BATCHES = 20;
+/** @param {Schema<"Action">} action */
+const nameOf = (action) => [action.reference, noteOf(action)].filter(Boolean).join(" · ");
 
-/** Return what the undo of a file has achieved, or "unchecked". @param {string} reference */
-async function readUndoneOf(reference) {
-  const { batches, next } = await call("GET", "/batches", { query: { reference, limit: MAX_CHECKED_BATCHES } });
-  return next ? "unchecked" : readUndone({ batches });
-}
-
-/** A batch's head tells only that somebody has tried an undo. @param {{ reference: string, undos: number }} props */
-function UndoMark({ reference, undos }) {
-  const { data, error } = useLoad(() => readUndoneOf(reference), [reference, undos]);
-  if (data === "unchecked" || error) {
-    return h("span", { class: "mark" }, t("undo_tried"));
-  }
-  return data === "none" ? h("span", { class: "mark warn" }, t("undo_failed")) : undoneMark(data);
-}
-
-/** @param {{ imports: number, undos: number, onUndone: () => void }} props It reads again when a count changes. */
-export function EarlierImports({ imports, undos, onUndone }) {
+/** @param {{ imports: number, onUndone: () => void }} props It reads again after each import. */
+export function EarlierImports({ imports, onUndone }) {
   const state = useListState({ search: "" });
   const pages = usePages(
     async (cursor) => {
-      const { batches, next } = await call("GET", "/batches", { query: { cursor } });
-      const imported = batches.filter(({ reference }) => reference && !SHARED_REFERENCES.includes(reference));
-      return { rows: imported.filter(({ reference }) => hasWords(state.words, [reference])), next };
+      const { actions, next } = await call("GET", "/actions", { query: { cursor } });
+      const imported = actions.filter(({ reference }) => reference && !OF_EDITS.includes(reference));
+      return { rows: imported.filter((action) => hasWords(state.words, [nameOf(action)])), next };
     },
     [imports, state.words],
   );
@@ -60,41 +43,30 @@ export function EarlierImports({ imports, undos, onUndone }) {
     /** @type {{ imports: number, undone: number, refused: number } | null} */ (null),
   );
 
-  /** @param {Schema<"BatchHead">} batch */
-  async function undoImport(batch) {
-    const reference = batch.reference ?? "";
-    if (
-      await confirm({
-        title: t("undo_title", { reference }),
-        text: t("undo_text"),
-        action: t("undo_now"),
-        isDanger: true,
-      })
-    ) {
-      setOutcome({ imports, ...(await progress.run("undoing", (onProgress) => undo(reference, onProgress))) });
+  /** @param {Schema<"Action">} action */
+  async function undoImport(action) {
+    const undone = await askToUndo(action.action_id, t("undo_title", { reference: nameOf(action) }), progress.run);
+    if (undone) {
+      setOutcome({ imports, ...undone });
       onUndone();
       await pages.reload();
     }
   }
 
-  /** An undo that was interrupted or refused may be repeated. @param {Schema<"BatchHead">} batch */
-  function undoButton(batch) {
-    const action = t(batch.taken_back_at ? "undo_again" : "undo");
-    const label = t("undo_named", { action, reference: batch.reference });
+  /** An undo that was interrupted or refused may be repeated. @param {Schema<"Action">} action */
+  function undoButton(action) {
+    const verb = t(action.undone ? "undo_again" : "undo");
+    const label = t("undo_named", { action: verb, reference: nameOf(action) });
     return h(
       ActionMenu,
-      { name: texts("list")("actions_of", { name: batch.reference }) },
-      h(Action, { run: () => undoImport(batch), "aria-label": label }, action),
+      { name: texts("list")("actions_of", { name: nameOf(action) }) },
+      h(Action, { run: () => undoImport(action), "aria-label": label }, verb),
     );
   }
 
-  // A file is sent as several batches with one reference.
-  const files = pages.data?.filter(
-    (batch, index, all) => all.findIndex((one) => one.reference === batch.reference) === index,
-  );
   // The search appears with the first import, and stays while it finds nothing.
   const isSearchable = useRef(false);
-  isSearchable.current ||= Boolean(state.words || files?.length || pages.hasMore);
+  isSearchable.current ||= Boolean(state.words || pages.data?.length || pages.hasMore);
   return h(
     Section,
     { title: t("earlier") },
@@ -110,25 +82,22 @@ export function EarlierImports({ imports, undos, onUndone }) {
       label: t("earlier"),
       state,
       search: isSearchable.current && t("find_earlier"),
-      rows: { ...pages, data: files },
-      keyOf: (batch) => batch.batch_id,
+      rows: pages,
+      keyOf: (action) => action.action_id,
       empty: h("p", { class: "soft" }, t("no_earlier")),
       columns: [
-        { title: t("reference"), isLong: true, cell: (batch) => batch.reference },
+        { title: t("reference"), isLong: true, cell: nameOf },
         {
           title: texts("edits")("when"),
           place: "note",
-          cell: (batch) => [dateTime(batch.created_at), signedBy(batch.created_by)].filter(Boolean).join(" · "),
+          cell: (action) => [dateTime(action.created_at), signedBy(action.created_by)].filter(Boolean).join(" · "),
         },
         {
           title: t("earlier_status"),
           place: "figure",
-          cell: ({ reference, taken_back_at }) =>
-            taken_back_at
-              ? h(UndoMark, { reference: reference ?? "", undos })
-              : h("span", { class: "mark good" }, t("is_imported")),
+          cell: ({ undone }) => undoneMark(undone) ?? h("span", { class: "mark good" }, t("is_imported")),
         },
-        may("take_back_batch") && { title: t("undo"), place: "action", cell: undoButton },
+        may("undo_action") && { title: t("undo"), place: "action", cell: undoButton },
       ],
     }),
   );

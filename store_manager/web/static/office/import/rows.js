@@ -59,8 +59,11 @@ const listByLocation = (values) =>
     .map(([code, value]) => `${locationName(code)} ${typeof value === "string" ? decimalInput(value) : number(value)}`)
     .join(" / ");
 
-/** @param {string} field @param {unknown} value */
-function brief(field, value) {
+/** @param {string} field */
+export const nameField = (field) => (hasText("import", `field_${field}`) ? t(`field_${field}`) : field);
+
+/** Return a field's value as a short text. @param {string} field @param {unknown} value */
+export function brief(field, value) {
   if (AMOUNTS.includes(field) && typeof value === "string") {
     return decimalInput(value);
   }
@@ -99,8 +102,7 @@ export function describeValues(sheet, { from, to }) {
       return t("restored_row");
     }
     const own = name === "quantity" ? t("field_on_hand") : sheet.columns.find((one) => one.field === name)?.header;
-    const field = own ?? (hasText("import", `field_${name}`) ? t(`field_${name}`) : name);
-    return t("change", { field, before: brief(name, before), after: brief(name, to?.[name]) });
+    return t("change", { field: own ?? nameField(name), before: brief(name, before), after: brief(name, to?.[name]) });
   });
   return changes.join(", ");
 }

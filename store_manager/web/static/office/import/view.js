@@ -46,6 +46,6 @@ export function View() {
     h(Heading, { title: t("title") }),
     may("read_spreadsheet") && h(FileImport, { undos: changes.undos, onImported: count("imports") }),
     h(Section, { title: t("export"), note: t("export_text") }, h("div", { class: "exports" }, exports)),
-    may("list_batches") && h(EarlierImports, { ...changes, onUndone: count("undos") }),
+    may("list_actions") && h(EarlierImports, { imports: changes.imports, onUndone: count("undos") }),
   );
 }

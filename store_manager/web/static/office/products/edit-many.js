@@ -14,7 +14,7 @@ import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
-import { explainProblem, listChanges, noteOf } from "../goods/batches.js";
+import { explainProblem } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { refreshCatalogue } from "../goods/catalogue-copy.js";
 import { FACETS } from "../goods/facets.js";
@@ -35,7 +35,11 @@ import { listPriceChanges, localLinesOf, localPromotionOf, MAX_LOCAL_PRODUCTS } 
 /** @import { Edit, Values } from "./edit-lines.js" */
 /** @typedef {{ edit: Edit, title: string, sheet: any, preview: Outcomes, warning: string }} Plan */
 /** @typedef {{ row: Row, change?: import("./shop-prices.js").PriceChange }} ShopRow */
-/** @typedef {{ text: string, warning?: string, note?: string, promotionId?: string }} Result An edit that can be undone has its `note`, or its promotion. */
+/**
+ * An edit that can be undone has its action and its title, or its promotion. An interrupted one may have lost the
+ * response that names its action.
+ * @typedef {{ text: string, warning?: string, actionId?: string, title?: string, promotionId?: string, isInterrupted?: boolean }} Result
+ */
 
 const t = texts("edits");
 const label = texts("products");
@@ -65,10 +69,11 @@ export function Selection({ selected, onClear, onChanged }) {
       await call("DELETE", "/promotions/{promotion_id}", { path: { promotion_id: result.promotionId } });
       return setResult({ text: t("undone") });
     }
-    const change = (await listChanges(REFERENCE)).find((one) => one.note === result?.note);
-    const outcome = change ? await undoEdit(change) : { text: t("undo_elsewhere") };
-    await onChanged();
-    setResult(outcome);
+    const outcome = await undoEdit(String(result?.actionId), String(result?.title));
+    if (outcome) {
+      await onChanged();
+      setResult(outcome);
+    }
   }
 
   function openLabels() {
@@ -109,8 +114,9 @@ export function Selection({ selected, onClear, onChanged }) {
       h(
         "div",
         { class: "buttons" },
-        (result.promotionId ? may("delete_promotion") : result.note && may("take_back_batch")) &&
+        (result.promotionId ? may("delete_promotion") : result.actionId && may("undo_action")) &&
           h(Action, { run: undo, class: "quiet" }, t("undo")),
+        result.isInterrupted && h("a", { class: "button quiet", href: href("products", "edits") }, t("find_undo")),
         button(t("close"), "bare", () => setResult(null)),
       ),
     )
@@ -152,7 +158,7 @@ function EditDialog({ selected, field, onClose }) {
     }
     const lines = linesOf(chosen, edit);
     /** @type {any} */
-    const sheet = { batch: "products", reference: REFERENCE, note: noteOf(title), key: newKey(), lines, begun: [] };
+    const sheet = { batch: "products", reference: REFERENCE, note: title, key: newKey(), lines, begun: [] };
     const preview = await progress.run("previewing", (onProgress) => sendLines(sheet, { onProgress }));
     const warning = isRetiring ? await readArchiveWarning(chosen, [...products.values()]) : "";
     setPlan({ edit, title, sheet, preview, warning });
@@ -166,18 +172,21 @@ function EditDialog({ selected, field, onClose }) {
       return onClose({ text: t("changed", { count: sheet.lines.length }), promotionId: promotion_id });
     }
     setBegun(true);
-    const { counts, refused } = await progress.run("saving", (onProgress) => sendLines(sheet, { preview, onProgress }));
+    const { counts, refused, actionId } = await progress.run("saving", (onProgress) =>
+      sendLines(sheet, { preview, onProgress }),
+    );
     const count = counts.changed ?? 0;
     await onClose({
       text: t(isRetiring ? "retired" : "changed", { count }),
       warning: counts.refused ? describeRefused(counts.refused, refused) : "",
-      note: count ? sheet.note : "",
+      actionId: count ? actionId : undefined,
+      title: sheet.note,
     });
   }
 
   // An interrupted edit does not return to its form: a new preview would raise the changed prices a second time.
   const outcome = hasBegun
-    ? { text: t("interrupted"), warning: t("interrupted_text"), note: plan?.sheet.note }
+    ? { text: t("interrupted"), warning: t("interrupted_text"), isInterrupted: true }
     : undefined;
   const cancel = () => void (progress.isRunning || onClose(outcome));
   return h(

@@ -1,7 +1,7 @@
 // The latest edits of several products and the first units of new ones, and their undo.
 
 import { hasWords } from "../../shared/plain-text.js";
-import { confirm } from "../../ui/dialog.js";
+import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useListState } from "../../ui/list/address.js";
@@ -14,10 +14,11 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { listChanges, readUndone, undoBatches, undoneMark } from "../goods/batches.js";
+import { askToUndo, noteOf, undoneMark } from "../goods/undo.js";
 import { FIRST_UNITS } from "./first-units.js";
 
-/** @import { Change } from "../goods/batches.js" */
+/** @import { Schema } from "../../ui/api.js" */
+/** @typedef {Schema<"Action"> & { title: string }} Change */
 
 const t = texts("edits");
 const label = texts("products");
@@ -26,48 +27,41 @@ export const REFERENCE = "Edit of several products";
 /** Up to version 1.2.0, a view of its own changed the prices of a category. These changes can still be undone. */
 export const PRICE_CHANGES = "Prices of a category";
 
-/** Undo an edit, and return what to tell people. @param {Change} change */
-export async function undoEdit(change) {
-  const kept = await undoBatches(change.batches.map((batch) => batch.batch_id));
-  if (kept.length === 0) {
-    return { text: t("undone"), warning: "" };
-  }
-  const isFirstUnits = kindOf(change) === "units";
-  return {
-    text: t((await readUndone(change)) === "none" ? "nothing_undone" : "partly_undone"),
-    warning: t(isFirstUnits ? "units_not_undone" : "not_undone", { count: kept.length }),
-  };
-}
-
-/** Return changes with what an undo has achieved, if somebody has tried one. @param {Change[]} changes */
-const withUndone = (changes) =>
-  Promise.all(
-    changes.map(async (one) =>
-      one.batches.some((batch) => batch.taken_back_at) ? { ...one, undone: await readUndone(one) } : one,
-    ),
-  );
-
+const MAX_EDITS = 10;
 /** Each new product has its own, so many more are listed. */
 const MAX_FIRST_UNITS = 100;
 
-async function readChanges() {
-  const [edits, prices, firstUnits] = await Promise.all([
-    listChanges(REFERENCE),
-    listChanges(PRICE_CHANGES),
-    listChanges(FIRST_UNITS, { kinds: ["adjustments", "counts"], limit: MAX_FIRST_UNITS }),
-  ]);
-  /** @param {Change} change */
-  const originOf = ({ batches }) => label(batches[0].kind === "counts" ? "origin_owned" : "origin_bought");
-  const titled = firstUnits.map((one) => ({ ...one, title: `${one.title} · ${originOf(one)}` }));
-  const all = await withUndone([...edits, ...prices, ...titled]);
-  return all.sort((one, other) => timeOf(other).localeCompare(timeOf(one)));
+/**
+ * Show what the undo of an edit would change, and do it. Return what to tell people, or null if they keep the edit.
+ * @param {string} actionId @param {string} title
+ */
+export async function undoEdit(actionId, title, isFirstUnits = false) {
+  const outcome = await askToUndo(actionId, t("undo_question", { title }));
+  if (!outcome?.refused) {
+    return outcome && { text: t("undone"), warning: "" };
+  }
+  return {
+    text: t(outcome.undone ? "partly_undone" : "nothing_undone"),
+    warning: t(isFirstUnits ? "units_not_undone" : "not_undone", { count: outcome.refused }),
+  };
 }
 
-/** @param {Change} change */
-const timeOf = ({ batches }) => String(batches[0].created_at);
+async function readChanges() {
+  /** @param {string} reference @param {number} limit */
+  const read = async (reference, limit) => (await call("GET", "/actions", { query: { reference, limit } })).actions;
+  const lists = [read(REFERENCE, MAX_EDITS), read(PRICE_CHANGES, MAX_EDITS), read(FIRST_UNITS, MAX_FIRST_UNITS)];
+  const all = (await Promise.all(lists)).flat().map((action) => ({ ...action, title: titleOf(action) }));
+  return all.sort((one, other) => other.created_at.localeCompare(one.created_at));
+}
 
-/** @param {Change} change */
-const kindOf = ({ batches }) => (batches[0].reference === FIRST_UNITS ? "units" : "edits");
+/** @param {Schema<"Action">} action */
+function titleOf(action) {
+  const origin = label(action.kind === "counts" ? "origin_owned" : "origin_bought");
+  return kindOf(action) === "units" ? `${noteOf(action)} · ${origin}` : noteOf(action);
+}
+
+/** @param {Schema<"Action">} action */
+const kindOf = ({ reference }) => (reference === FIRST_UNITS ? "units" : "edits");
 
 export function Edits() {
   const changes = useLoad(readChanges, []);
@@ -76,21 +70,16 @@ export function Edits() {
 
   /** @param {Change} change */
   async function undo(change) {
-    const question = {
-      title: t("undo_question", { title: change.title }),
-      text: t("undo_text"),
-      action: t("undo"),
-      cancel: t("back"),
-    };
-    if (await confirm(question)) {
-      setOutcome(await undoEdit(change));
+    const result = await undoEdit(change.action_id, change.title, kindOf(change) === "units");
+    if (result) {
+      setOutcome(result);
       await changes.reload();
     }
   }
 
   /** An undo that was cut short can be repeated, so the button stays. @param {Change} change */
   const undoButton = (change) =>
-    h(Action, { run: () => undo(change), class: "bare" }, t(undoneMark(change.undone) ? "undo_again" : "undo"));
+    h(Action, { run: () => undo(change), class: "bare" }, t(change.undone ? "undo_again" : "undo"));
 
   const { kind } = state.values;
   const rows = changes.data?.filter((one) => (!kind || kindOf(one) === kind) && hasWords(state.words, [one.title]));
@@ -109,7 +98,7 @@ export function Edits() {
       chips: h(Chip, { label: t("kind"), options: kinds, ...state.bind("kind") }),
       rows: { ...changes, data: rows },
       wraps: true,
-      keyOf: (change) => change.batches[0].batch_id,
+      keyOf: (change) => change.action_id,
       empty: h(Empty, { title: t("empty"), text: t("empty_text") }),
       summary: rows?.some((one) => kindOf(one) === "units") && t("first_units_text"),
       columns: [
@@ -118,9 +107,13 @@ export function Edits() {
           cell: (change) => [change.title, " ", undoneMark(change.undone)],
           note: (change) => kindOf(change) === "units" && label("first_units"),
         },
-        { title: t("when"), place: "note", cell: (change) => h("span", { class: "number" }, dateTime(timeOf(change))) },
-        { title: t("who"), cell: ({ batches }) => signedBy(batches[0].created_by) },
-        may("take_back_batch") && { title: t("undo"), place: "action", cell: undoButton },
+        {
+          title: t("when"),
+          place: "note",
+          cell: (change) => h("span", { class: "number" }, dateTime(change.created_at)),
+        },
+        { title: t("who"), cell: (change) => signedBy(change.created_by) },
+        may("undo_action") && { title: t("undo"), place: "action", cell: undoButton },
       ],
     }),
   ];

@@ -3,7 +3,7 @@
 
 import { parseTags, writeTags } from "../../shared/facets.js";
 import { byOptions } from "../../shared/sizes.js";
-import { call, newKey, Unanswered } from "../../ui/api.js";
+import { newKey, Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { decimalInput, parseMoney } from "../../ui/formats.js";
@@ -16,7 +16,7 @@ import { h, useMemo, useRef } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { BATCH_TIMEOUT_MS, explainProblem, noteOf } from "../goods/batches.js";
+import { explainProblem, sendBatch } from "../goods/batches.js";
 import { listAll } from "../goods/catalogue.js";
 import { useCatalogue } from "../goods/catalogue-copy.js";
 import { isMeant } from "../goods/tally-view.js";
@@ -137,8 +137,7 @@ function FamilyForm({ name, variants }) {
     }
     /** @param {{ key: string } | { query: { preview: boolean } }} how @param {string} [note] */
     async function send(how, note) {
-      const body = /** @type {Schema<"ProductBatch">} */ ({ reference: REFERENCE, note, lines });
-      const batch = await call("POST", "/batches/products", { body, timeoutMs: BATCH_TIMEOUT_MS, ...how });
+      const batch = await sendBatch("products", { reference: REFERENCE, note, lines }, how);
       if (batch.lines.some((line) => line.outcome === "unknown")) {
         throw new Unanswered();
       }
@@ -149,7 +148,7 @@ function FamilyForm({ name, variants }) {
     let refused = /** @type {Schema<"BatchLine">[]} */ ([]);
     if (unanswered.current?.lines !== JSON.stringify(lines)) {
       refused = (await send({ query: { preview: true } })).filter(isRefused);
-      const note = noteOf(t("note", { name: family, count: lines.length }));
+      const note = t("note", { name: family, count: lines.length });
       unanswered.current = { lines: JSON.stringify(lines), key: newKey(), note };
     }
     if (refused.length === 0) {

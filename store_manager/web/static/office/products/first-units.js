@@ -9,7 +9,7 @@ import { currentLocation } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { BATCH_TIMEOUT_MS } from "../goods/batches.js";
+import { sendBatch } from "../goods/batches.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -79,13 +79,12 @@ export async function sendFirstUnits(booking, isAllowed) {
     }
     return;
   }
-  const options = { key, timeoutMs: BATCH_TIMEOUT_MS };
   const head = { reference: FIRST_UNITS, note };
   const counts = units.map((one) => ({ ...one, location, note: t("first_units") }));
   const deliveries = counts.map(({ quantity, ...line }) => ({ ...line, ...received(quantity) }));
   const { lines } = await (isBought
-    ? call("POST", "/batches/adjustments", { ...options, body: { ...head, lines: deliveries } })
-    : call("POST", "/batches/counts", { ...options, body: { ...head, lines: counts } }));
+    ? sendBatch("adjustments", { ...head, lines: deliveries }, { key })
+    : sendBatch("counts", { ...head, lines: counts }, { key }));
   if (lines.some((line) => line.outcome === "unknown")) {
     throw new Unanswered();
   }

@@ -8,7 +8,6 @@ import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { noteOf } from "../goods/batches.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { RecordPage } from "../record.js";
@@ -91,7 +90,7 @@ function NewForm({ like }) {
     }
     const { product_id, name } = await callOnce("POST", "/products", { body });
     if (tracked) {
-      await bookFirstUnits([{ product_id, quantity }], values, noteOf(name));
+      await bookFirstUnits([{ product_id, quantity }], values, name);
     }
     notify(t("created", { name }));
     location.replace(href("products", product_id));
