@@ -18,7 +18,7 @@ from store_manager.controllers.mail import mails
 from store_manager.controllers.money import accounts, gift_cards, points, receipts, tills
 from store_manager.controllers.orders import addresses, collective_invoices, quotes, sales, swaps
 from store_manager.controllers.printers import printers
-from store_manager.controllers.purchasing import purchase_orders, transfers
+from store_manager.controllers.purchasing import bills, purchase_orders, supplier_returns, transfers
 from store_manager.controllers.reports import (
     breakdowns,
     changes,
@@ -98,6 +98,8 @@ NAMESPACES = (
     supplier_matches.ns,
     reordering.ns,
     purchase_orders.ns,
+    supplier_returns.ns,
+    bills.ns,
     transfers.ns,
     mails.ns,
     keys.ns,

@@ -12,13 +12,14 @@ from store_manager.models.exposure import hidden, on_create, shown, staff_name
 if TYPE_CHECKING:
     from uuid import UUID
 
-KINDS = PRODUCT, STOCK, ORDER, CUSTOMER, TRANSFER, PURCHASE_ORDER = (
+KINDS = PRODUCT, STOCK, ORDER, CUSTOMER, TRANSFER, PURCHASE_ORDER, SUPPLIER_RETURN = (
     "PRODUCT",
     "STOCK",
     "ORDER",
     "CUSTOMER",
     "TRANSFER",
     "PURCHASE_ORDER",
+    "SUPPLIER_RETURN",
 )
 
 MAX_WEBHOOKS = 20

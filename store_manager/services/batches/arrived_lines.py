@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import plain_deliveries as plain_delivery_rows
 from store_manager.errors import Conflict, RequestInvalid, StoreError, field_error
 from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import PURCHASE_ORDER
@@ -258,3 +259,4 @@ def _correct(line: Line, receipt: Receipt, right: dict[str, Any], note: str | No
         cost_corrections.correct_costs(receipt.movement.consignment_id, costs, step=receipt.item.step, note=note)
     else:
         late_costs.correct_delivery(_place_of(line), receipt.movement, right["value"])
+        plain_delivery_rows.set_value(receipt.movement.movement_id, receipt.movement.created_at, right["value"])

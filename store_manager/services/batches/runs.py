@@ -43,7 +43,7 @@ from store_manager.models.batches import (
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
-from store_manager.services.batches import categories, records, steps, waves
+from store_manager.services.batches import categories, plain_deliveries, records, steps, waves
 from store_manager.services.batches.arrived_lines import ArrivedKind, has_arrived
 from store_manager.services.batches.balance_lines import (
     CREDIT,
@@ -268,6 +268,7 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     with steps.share_of_time(SHARE_OF_LINES):
         kind.do_all(batch, [line for line in todo if line.outcome != LineOutcome.REFUSED])
         _restart_abandoned(batch)
+    plain_deliveries.note_received(batch, todo)
     records.finish(batch, [batch.lines[line.number] for line in todo])
     return batch
 
@@ -397,6 +398,7 @@ def undo(batch_id: UUID) -> Batch:
             kind.undo_together(batch, todo)
             left = [line for line in todo if line.taken_back != LineOutcome.CHANGED]
             waves.run(left[::-1], partial(kind.prepare_undo, batch), partial(kind.undo, batch), noted_as="taken_back")
+        plain_deliveries.note_undone(batch, todo)
         records.finish(batch, todo)
         return batch
 

@@ -246,7 +246,7 @@ def change_units(batch: Batch, request: StockRequest[Count | Adjustment]) -> Uni
     line = request.line
     if line.was_tried:
         # The record of an operation expires in days, and a batch may be sent again later. Its movement stays.
-        movement_id = _movement_id_of(batch, line)
+        movement_id = movement_id_of(batch, line)
         done = balances.find_units_change(line.planned_id, movement_id, line.location, since=batch.head.created_at)
         if done is not None:
             return done
@@ -266,7 +266,7 @@ def _decide_and_change(batch: Batch, request: StockRequest[Count | Adjustment]) 
     raise _contended_error()
 
 
-def _movement_id_of(batch: Batch, line: Line) -> UUID:
+def movement_id_of(batch: Batch, line: Line) -> UUID:
     """Return the id of a line's movement. The line of a product may make one at each location."""
     return batch.operation_id_of(line, "" if line.location == MAIN else line.location)
 
@@ -293,7 +293,7 @@ def _build_operation(
     batch: Batch, request: StockRequest[Count | Adjustment], seen: dict[StockId, Stock] | None
 ) -> Operation:
     """Return the operation that does a request once. Without a note of its own, it has that of the batch."""
-    operation = _operation_of(request, _movement_id_of(batch, request.line), seen)
+    operation = _operation_of(request, movement_id_of(batch, request.line), seen)
     return replace(operation, note=request.change.note or batch.describe(), digest=batch.head.request_digest)
 
 
@@ -517,7 +517,7 @@ def _decide_undo(
     and it leaves 2. Had somebody counted the stock after the line, that count would
     stand, and the undo would raise `Conflict`.
     """
-    movement_id = _movement_id_of(batch, line)
+    movement_id = movement_id_of(batch, line)
     former_undo_id = batch.operation_id_of(line, UNDO_REASON)  # the id of an undo that version 0.1.0 has stored
     earlier_undo = _find_movement(movements, undo_id_of(movement_id), former_undo_id)
     original = _find_movement(movements, movement_id) if earlier_undo is None else None
@@ -546,7 +546,7 @@ def _find_movement(
 
 def _list_movement_ids(batch: Batch, line: Line) -> set[UUID]:
     """Return the ids of the movements of all lines of a batch that have this line's product."""
-    return {_movement_id_of(batch, other) for other in batch.lines if other.product_id == line.product_id}
+    return {movement_id_of(batch, other) for other in batch.lines if other.product_id == line.product_id}
 
 
 def _require_unused(stock: Stock, movements: Sequence[MovementColumns], *, own_units: int) -> None:
