@@ -15,9 +15,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.dao import conditional
-from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
     Conflict,
@@ -36,7 +34,7 @@ from store_manager.services.batches.kinds import Batch, Kind, find_products, fin
 from store_manager.services.catalogue import products
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, shortages
+from store_manager.services.stock import balances, later_movements, shortages
 from store_manager.services.stock.balances import Adjustment, UnitsChange
 from store_manager.services.stock.flows import (
     UNDO_REASON,
@@ -338,7 +336,7 @@ def _build_dated_count(
     if counted_at > clocks.now() + clocks.USUAL_SKEW:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
     stock, later = _read_since(place, counted_at, seen)
-    quantity = counted + _sum_units_moved(later, counted_at)
+    quantity = counted + later_movements.sum_units(later, counted_at)
     changes_the_stock = stock is not None and quantity != stock.on_hand - stock.units_sold_ahead
     if changes_the_stock:
         _require_no_count([movement for movement in later if movement.dated_at > counted_at])
@@ -351,47 +349,12 @@ def _build_dated_count(
 def _read_since(
     place: StockPlace, since: datetime, seen: dict[StockId, Stock] | None
 ) -> tuple[Stock | None, list[StockMovement | LedgerMovement]]:
-    """Return a stock and its later movements, without those that were undone or that only a wrong clock dates later.
-
-    `seen` is from a plain read, which is enough if it shows no later movement.
-    """
+    """Return a stock and its later movements. `seen` is from a plain read, which is enough if it shows none."""
     if seen is not None:
         stock = seen.get(place.stock_id)
-        long_before = since - clocks.USUAL_SKEW  # the last movement may come from a clock that is behind
-        if stock is None or stock.updated_at <= long_before:
+        if stock is None or not later_movements.may_have_moved(stock, since):
             return stock, []
-    stock = stock_rows.find(place.stock_id, serial=True)  # otherwise the next read may miss the last movement
-    dated_later = [movement for movement in balances.read_back(stock, since=since) if movement.created_at > since]
-    later = [movement for movement in dated_later if not clock_reset_rows.is_left_behind(movement.created_at)]
-    return stock, without_undone(later)
-
-
-def _sum_units_moved(later: Sequence[MovementColumns], counted_at: datetime) -> int:
-    """Return how many units have come since a count, less those that have left.
-
-    movement that was stored after the count                       its units
-    another count                                                  are left out: it moved nothing
-    a release of an order that these movements do not fulfil       are left out: a rejected sale took them before
-    of an offline sale from before the count, except its return    are left out: the count includes the sale
-    any other                                                      count, also those that were sold ahead
-    """
-    sold_ids = {movement.order_id for movement in later if movement.order_id and movement.reason == Action.FULFIL}
-    earlier_ids = _find_earlier_offline_sales(sold_ids, counted_at)
-    units = 0
-    for movement in later:
-        is_put_back = movement.reason == Action.RELEASE and movement.order_id not in sold_ids
-        is_earlier_sale = movement.order_id in earlier_ids and movement.reason != Action.RETURN
-        if not (movement.reason == Action.COUNT or is_put_back or is_earlier_sale):
-            units += movement.delta - sold_ahead_of(movement)
-    return units
-
-
-def _find_earlier_offline_sales(order_ids: set[UUID], counted_at: datetime) -> set[UUID]:
-    """Return those of these orders that a till has made offline, before a count."""
-    orders = order_rows.find_many(order_ids)
-    return {
-        order_id for order_id, order in orders.items() if order.terms.received_at and order.head.created_at < counted_at
-    }
+    return later_movements.read(place, since)
 
 
 # Undoing
@@ -579,6 +542,8 @@ def _require_nothing_counted_off(count: MovementColumns, later: Sequence[StockMo
     """
     correction_ids = {movement.operation_id for movement in later if movement.consignment_id}
     for movement in later:
+        if movement.reason == MovementReason.ALREADY_COUNTED and count.delta > 0:
+            raise Conflict("An arrival relies on this count, which included its goods. Count this product again.")
         is_found_again = movement.reason == MovementReason.FOUND and not movement.sold_ahead
         is_for_late_sale = bool(movement.order_id) and movement.happened_at == count.dated_at
         is_for_correction = movement.operation_id in correction_ids
