@@ -16,7 +16,7 @@ from store_manager.controllers.customers import figures, personal_data
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import accounts, gift_cards, points, receipts, tills
-from store_manager.controllers.orders import addresses, collective_invoices, quotes, sales, swaps
+from store_manager.controllers.orders import addresses, collective_invoices, quotes, reduced_labels, sales, swaps
 from store_manager.controllers.printers import printers
 from store_manager.controllers.purchasing import bills, purchase_orders, supplier_returns, transfers
 from store_manager.controllers.reports import (
@@ -37,7 +37,7 @@ from store_manager.controllers.reports import promotions as promotion_report
 from store_manager.controllers.ring import cluster, ring_page
 from store_manager.controllers.shop import locations, office_page, promotion_overlaps, shop, till_page
 from store_manager.controllers.spreadsheets import spreadsheets
-from store_manager.controllers.stock import stocks
+from store_manager.controllers.stock import expiring_goods, stocks
 from store_manager.controllers.system import backups, explanations, health, progress
 from store_manager.controllers.till_records import till_records
 from store_manager.database.connections import connect
@@ -62,6 +62,7 @@ if TYPE_CHECKING:
 NAMESPACES = (
     products.ns,
     stocks.ns,
+    expiring_goods.ns,
     swaps.ns,
     sales.ns,
     addresses.ns,
@@ -73,6 +74,7 @@ NAMESPACES = (
     receipts.ns,
     collective_invoices.ns,
     quotes.ns,
+    reduced_labels.ns,
     tills.ns,
     printers.ns,
     gift_cards.ns,

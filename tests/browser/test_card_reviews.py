@@ -18,7 +18,7 @@ def test_a_manager_voids_an_unpaid_load_and_then_replaces_and_voids_the_card(pag
     page.click("Void it")
     page.see("was voided.")
     page.click("Mark as reviewed")
-    page.see("This offline sale was reviewed")
+    page.see("This sale was reviewed")
 
     page.open("/office#/reports/balances")
     page.see("The journal owes")

@@ -93,7 +93,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     assert "Card $50.00" in section(page, "Takings")
     assert f"{tea['name']} $50.00 5 sold" in section(page, "Best sellers")
     assert section(page, "By clerk").endswith("Ada $50.00 1 sale")
-    page.click("1 offline sale to check")
+    page.click("1 sale to check")
     assert "The till “gone” is unknown" in page.row(f"{flagged['number']} · $50.00")
     page.click("1 open order 1 late")
     page.see(f"{order['number']} Ready · Harbour Late")
@@ -121,7 +121,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     cookie = {"name": "store_session", "value": session.secret, "url": site.address}
     page.driver.execute_cdp_cmd("Network.setCookie", cookie)
     page.open("/office", language="fr", width=390, dark=True)
-    page.see("Nora", "affaires 50,00 $", "1 vente hors ligne à vérifier", "1 commande en cours")
+    page.see("Nora", "affaires 50,00 $", "1 vente à vérifier", "1 commande en cours")
     assert not re.search("Toute la chaîne|Par magasin|Réessayer|échec du chargement|pas pu être vérifié", page.text())
     page.check("dashboard-phone")
     site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})

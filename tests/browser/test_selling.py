@@ -172,7 +172,7 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
     page.see(f"{tea['name']} was sold at $10.00.", "price was $12.00.", "2 sold, but only 1 in stock")
     page.fill("Note", "Old price tag")
     page.click("Mark as reviewed")
-    page.see("This offline sale was reviewed")
+    page.see("This sale was reviewed")
     assert seller.read(order)["reviews"][0]["note"] == "Old price tag"
 
 

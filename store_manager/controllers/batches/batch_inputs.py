@@ -9,6 +9,7 @@ from flask_restx import fields as restx
 from store_manager.controllers.catalogue.product_fields import DETAILS, ByLocationField
 from store_manager.controllers.orders.order_inputs import items_field
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.expiring_goods import EXPIRES_ON
 from store_manager.controllers.stock.shortages import ALLOW_BELOW_RESERVED
 from store_manager.controllers.stock.stocks import UNIT_COST
 from store_manager.http.fields import (
@@ -209,6 +210,7 @@ ADJUSTMENT_BATCH = input_of(
         **PRODUCT_NAMES,
         **fields_on_create(LedgerMovement),
         **UNIT_COST,
+        **EXPIRES_ON,
         **ALLOW_BELOW_RESERVED,
         **_LOCATION,
         ARRIVED_AS: IdField(

@@ -9,6 +9,7 @@ from store_manager.controllers.batches.batches import BATCH_ANSWERS, ns, run_bat
 from store_manager.controllers.catalogue.product_fields import DETAILS as PRODUCT_DETAILS
 from store_manager.controllers.purchasing import consignment_fields as shared
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.expiring_goods import EXPIRES_ON
 from store_manager.http.contexts import store
 from store_manager.http.fields import CostField, FlagField, TextField, UnitCostField, WholeField
 from store_manager.http.operations import StoreResource, endpoint
@@ -100,7 +101,7 @@ ARRIVAL_BATCH = input_of(
         "number": _number_field("The purchase order's `number`, or the one under which it was imported"),
         **_FREIGHT,
         "allow_more": FlagField(description="True to accept more units than were ordered", example=False),
-        **shared.items_field(_item_of("DeliveredItem", "Units that have arrived", {}), "The delivery"),
+        **shared.items_field(_item_of("DeliveredItem", "Units that have arrived", EXPIRES_ON), "The delivery"),
         **EXPECTED_FIELD,
     },
     example={"number": "7KQ4-M2XD", "items": [{"sku": "MOUSE-7", "quantity": 24}]},

@@ -31,7 +31,7 @@ from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
-    from datetime import datetime
+    from datetime import date, datetime
     from decimal import Decimal
 
     from store_manager.models.consignments import Consignment, ConsignmentRow
@@ -56,16 +56,25 @@ class Billing:
     """The movement by which the units came. Without it, the line is a plain adjustment."""
     value: Decimal | None
     """What all the units of that movement cost."""
+    expires_on: date | None = None
 
     @classmethod
     def of(cls, values: Mapping[str, Any]) -> Billing:
         """Read the checked values of a line."""
-        return cls(values["delta"], values.get("unit_cost"), values.get(ARRIVED_AS), values.get("value"))
+        return cls(
+            values["delta"],
+            values.get("unit_cost"),
+            values.get(ARRIVED_AS),
+            values.get("value"),
+            values.get("expires_on"),
+        )
 
     def require_arrival_for_value(self, line_number: int) -> None:
-        """Raise `RequestInvalid` if a plain adjustment has a `value`."""
+        """Raise `RequestInvalid` if a plain adjustment has a `value`, or units that have arrived get an expiry date."""
         if self.value is not None and self.arrived_as is None:
             raise field_error(f"lines[{line_number}].value", f"needs `{ARRIVED_AS}`")
+        if self.expires_on and self.arrived_as:
+            raise field_error(f"lines[{line_number}].expires_on", f"can't go with `{ARRIVED_AS}`: it adds no units")
 
 
 class Receipt(NamedTuple):

@@ -11,6 +11,7 @@ from store_manager.services.batches.kinds import ProductName, find_named
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
+    from datetime import date
     from decimal import Decimal
     from uuid import UUID
 
@@ -29,6 +30,7 @@ class GivenItem:
     """Of an order: the units that have arrived so far."""
     free: int
     """Of an order: how many of the received units cost nothing."""
+    expires_on: date | None = None
 
     @property
     def product_id(self) -> UUID:
@@ -72,6 +74,7 @@ def list_items(line: Line) -> list[GivenItem]:
             unit_cost=values.get("unit_cost"),
             received=values.get("received") or 0,
             free=values.get("free") or 0,
+            expires_on=values.get("expires_on"),
         )
         for values, product in zip(line.given["items"], line.item_products, strict=True)
     ]

@@ -213,6 +213,11 @@ FIELDS = {
     "scale_code": Field(TEXT, "products", "scale code, code balance"),
     "order_status": Field(TEXT, "purchases"),
     "expected_on": Field(TIME, "purchases"),
+    "expires_on": Field(TIME, "delivery arrivals",
+        "expires on, expiry date, expiry, expiration date, expiration, expires, exp date, best before, "
+        "best before date, best by, bbd, bbe, use by, use by date, sell by, date de peremption, peremption, "
+        "date d expiration, dlc, dluo, ddm, date limite de consommation, meilleur avant, a consommer avant, "
+        "fecha de caducidad, caducidad, validade, mhd, scadenza, tht"),
     "variant_id": Field(CODE, "purchases"),
     "rejected": Field(COUNT, "purchases arrivals"),
     "free": Field(COUNT, "purchases"),

@@ -407,6 +407,8 @@ class DeliveryReader(SupplierReader):
             return
         count = row.item.quantity * size
         row.values |= {"delta": count, "reason": MovementReason.CORRECTION if count < 0 else MovementReason.RECEIVED}
+        if count > 0:
+            row.copy("expires_on")
         if (location := self.locations.locate(row)) != MAIN:
             row.put("location", location)
         if self.layout.fields.keys() & COST_FIELDS:

@@ -262,6 +262,8 @@ class ArrivalReader(_OrderReader):
         row.values.clear()
         row.put("number", self.layout.purchase_order)
         if item:
+            if expires_on := row.get("expires_on"):
+                item["expires_on"] = expires_on
             row.put("items", self._list_items(row, item, kept))
         if self.hints.allow_more:
             row.put("allow_more", self.hints.allow_more)

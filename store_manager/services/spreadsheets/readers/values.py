@@ -168,9 +168,14 @@ class ValueReader:
         return found[1]
 
     def _read_time(self, field: str, cell: Cell) -> str:
-        """Return a moment in UTC. A time without an offset is the store's, and a sale lasts through its last day."""
+        """Return a moment in UTC, or the day of an expiry.
+
+        A time without an offset is the store's, and a sale lasts through its last day.
+        """
         try:
             moment = datetime.fromisoformat(cell.isoformat()) if isinstance(cell, date) else self._parse_time(cell)
+            if field == "expires_on":  # a day on a package is the same in every time zone
+                return moment.date().isoformat()
             if moment.tzinfo is None:
                 if moment.time() == time() and field == "counted_at":
                     raise Fault("no_hour", text=moment.date())

@@ -10,6 +10,7 @@ import { h, useLayoutEffect, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { useExpiryDates } from "../expiry/dates.js";
 import { nameCell, nameOf } from "../goods/catalogue.js";
 import { focusPicker, Picker } from "../goods/picker.js";
 import { StyleList, useFamilies, useStyles } from "../goods/styles.js";
@@ -61,6 +62,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   const disabled = Boolean(pending);
   const isPurchaseArrival = area === "purchases" && step === "receive";
   const setsCosts = isPurchaseArrival && may("change_purchase_order") && may("report_margins");
+  const dates = useExpiryDates(tally, isPurchaseArrival);
 
   const typedById = new Map(lines.map((line) => [line.product.product_id, line.typed]));
   const known = consignment.items.map((line) => ({
@@ -151,6 +153,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
       product_id,
       quantity: units || undefined,
       ...more,
+      expires_on: dates.dayOf(product),
       ...(unit_cost && unit_cost !== parseCost(ordered) && { unit_cost }),
     };
   }
@@ -158,6 +161,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   /** Return what to send, or null if the person has doubts. @returns {Promise<Request | null>} */
   async function prepare() {
     requireOpen(place);
+    dates.requireComplete();
     const counted = rows.filter((row) => row.units !== 0 || hasApart(row));
     const items = counted.map(toItem);
     const freight = setsCosts && extras.freight?.trim() ? parseMoney(extras.freight) : undefined;
@@ -265,6 +269,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
               "aria-invalid": one.units === null,
             }),
           ),
+        dates.isShown && h("label", { class: "field" }, dates.title, dates.input(product)),
         setsCosts &&
           numberInput(costLabel(product), product, cost, setExtra(product.product_id), {
             disabled,
@@ -298,7 +303,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     drawLines: (some) => h("ul", { class: "goods-lines" }, some.map(drawRow)),
     noteOf: (product) => t("of_limit", { quantity: showUnits(rowById.get(product.product_id)?.limit ?? 0, product) }),
     sumOf,
-    showsLines: showsApart,
+    showsLines: showsApart || dates.isShown,
     keepsEmpty: true,
     isFixed: true,
     disabled,
@@ -330,6 +335,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
     ),
     showsApart && h("p", { class: "soft" }, t("damaged_hint")),
     list,
+    dates.choice,
     h(
       "div",
       { class: "buttons" },

@@ -29,11 +29,12 @@ const send = (lines, reference, key, action_id) =>
     {
       action_id,
       reference: reference.trim() || undefined,
-      lines: lines.map(({ product, typed, location, cost }) => ({
+      lines: lines.map(({ product, typed, location, cost, expiresOn }) => ({
         product_id: product.product_id,
         delta: Number(parseUnits(typed, product)),
         location,
         unit_cost: cost,
+        expires_on: expiresOn,
         reason: /** @type {const} */ ("RECEIVED"),
       })),
     },

@@ -13,6 +13,7 @@ import { h, useEffect, useLayoutEffect, useMemo, useState } from "../../ui/preac
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { useExpiryDates } from "../expiry/dates.js";
 import { icon } from "../icons.js";
 import { labelsButton } from "../labels/links.js";
 import { Finding } from "../section.js";
@@ -27,7 +28,7 @@ import { costLabel, parseCost, parseUnits, priceUnitOf, showChange, showUnits, u
 /** @import { Booked, Item, Line } from "./tally.js" */
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
-/** @typedef {Line & { location?: string, cost?: string }} PlacedLine */
+/** @typedef {Line & { location?: string, cost?: string, expiresOn?: string }} PlacedLine */
 /** @typedef {(lines: PlacedLine[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
 
 const t = texts("goods");
@@ -63,6 +64,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
   const [booked, setBooked] = useState(/** @type {Booked[]} */ ([]));
   const { lines, reference, extras, pending } = tally.draft;
   const disabled = Boolean(pending);
+  const dates = useExpiryDates(tally, area === "delivery");
   useLayoutEffect(focusPicker, []);
   useEffect(() => setBooked([]), [tally]);
 
@@ -101,6 +103,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
   }
 
   async function book() {
+    dates.requireComplete();
     for (const line of pending ? [] : lines) {
       if (!isValid(line)) {
         throw new Mistake(t("needs_quantity", { name: nameOf(line.product) }));
@@ -112,7 +115,12 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
         return;
       }
     }
-    const place = (/** @type {Line} */ line) => ({ ...line, location, cost: costOf(line) ?? undefined });
+    const place = (/** @type {Line} */ line) => ({
+      ...line,
+      location,
+      cost: costOf(line) ?? undefined,
+      expiresOn: dates.dayOf(line.product),
+    });
     const shortIds = review && !pending ? await review(lines.map(place)) : [];
     if (!shortIds) {
       return;
@@ -185,6 +193,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
         },
         isCount && { title: own("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
         { title: own("quantity"), cell: quantityCell },
+        dates.isShown && { title: dates.title, cell: (line) => dates.input(line.product) },
         setsCosts && { title: own("cost"), isWide: true, cell: costCell },
         {
           title: t("remove"),
@@ -211,6 +220,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
     onType,
     onRemove: (product) => tally.remove(product),
     drawLines,
+    showsLines: dates.isShown,
     fieldsOf: setsCosts ? styleCost : undefined,
     location: isCount ? undefined : current,
     takesZero: isCount,
@@ -249,7 +259,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
       lines.length + styles.chosen.length + booked.length === 0 && [scanPrompt(own("empty"), own("explanation")), tips],
       list,
-      lines.length > 0 && end,
+      lines.length > 0 && [dates.choice, end],
       booked.length > 0 &&
         h(Result, { key: booked[0].batch.batch_id, booked, isCount, title: own("booked", { count: booked.length }) }),
     ),

@@ -13,7 +13,7 @@ import { parseUnits, unitsInput } from "./units.js";
 /** @typedef {{ product: Item, typed: string, at: string, allowsShort?: boolean, problem?: Schema<"Problem"> }} Line */
 /** @typedef {{ key: string, ids: string[], actionId?: string, request?: any }} Pending */
 /**
- * `extras` has what else was typed: a cost by its product's id, or a value of the whole list by its name.
+ * `extras` has what else was typed: a value of a line by a name that ends with its product's id, or a value of the whole list by its name.
  * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null, waiting?: import("./picker.js").KeptScan[] }} Draft
  */
 /** @typedef {(lines: Line[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
@@ -69,8 +69,11 @@ export class Tally {
 
   /** @param {Item} product */
   remove({ product_id }) {
-    this.typeExtra(product_id, "");
-    this.edit({ lines: this.draft.lines.filter((line) => line.product.product_id !== product_id) });
+    const extras = Object.entries(this.draft.extras).filter(([name]) => !name.endsWith(product_id));
+    this.edit({
+      extras: Object.fromEntries(extras),
+      lines: this.draft.lines.filter((line) => line.product.product_id !== product_id),
+    });
   }
 
   /** Change the draft, unless it is locked. @param {Partial<Draft>} changes */
@@ -94,8 +97,8 @@ export class Tally {
       const waiting = lines.map((line) => line.product.product_id).filter((id) => !tried.has(id));
       const pending = earlier ?? { key: newKey(), ids: waiting.slice(0, MAX_BATCH_LINES), actionId };
       if (pending.ids.length === 0) {
-        const kept = Object.entries(this.draft.extras).filter(([id]) =>
-          lines.some((line) => line.product.product_id === id),
+        const kept = Object.entries(this.draft.extras).filter(([name]) =>
+          lines.some((line) => name.endsWith(line.product.product_id)),
         );
         this.#store({ reference: lines.length ? reference : "", extras: Object.fromEntries(kept) });
         return;

@@ -44,7 +44,7 @@ function describe({ name, picture }, load) {
     text: loaded(load, () => null),
   });
   const task = load.error ? failure() : load.data;
-  return task ? [{ name, picture, ...task }] : [];
+  return task ? [{ name, picture, ...task, text: task.draw?.(load.reload) ?? task.text }] : [];
 }
 
 /** @param {Warning[]} warnings @returns {ReturnType<typeof describe>} */

@@ -11,6 +11,7 @@ import { href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { LATE, readDebtors } from "../customers/debts.js";
+import { readExpiryTask } from "../expiry/goods.js";
 import { nameOf } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
 import { partiesOf } from "../purchases/list.js";
@@ -30,6 +31,7 @@ import { byUrgency } from "../stock/urgency.js";
  * @property {string} [hint]
  * @property {"warn" | "bad"} [tone]
  * @property {ComponentChildren} [text] It stands above the entries.
+ * @property {(reload: () => unknown) => ComponentChildren} [draw] In place of `text`, for buttons that change the task.
  * @property {Entry[]} [entries]
  * @property {string} [all] The address of the whole list.
  */
@@ -299,6 +301,7 @@ export const KINDS = [
     isReadOnce: true,
   },
   { name: "short", picture: "stock", needs: "report_low_stock", read: readShortages },
+  { name: "expiring", picture: "stock", needs: "list_expiring_goods", read: readExpiryTask },
   { name: "orders", picture: "bag", needs: "list_orders", read: readOpenOrders },
   { name: "deliveries", picture: "truck", needs: "list_purchase_orders", read: readDeliveries },
   { name: "low", picture: "products", needs: "report_low_stock", read: readLowStock },

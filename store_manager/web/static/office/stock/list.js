@@ -51,6 +51,8 @@ export function StockList({ location }) {
       Heading,
       { title: t("title") },
       h(ActionMenu, { name: texts("list")("actions") }, scans.cameraButton),
+      may("list_expiring_goods") &&
+        h("a", { class: "button quiet", href: href("stock", "expiring") }, texts("expiry")("title")),
       may("batch_adjustments") && h("a", { class: "button", href: href("delivery") }, t("receive_delivery")),
     ),
     scans.camera,

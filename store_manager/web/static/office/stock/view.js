@@ -1,14 +1,18 @@
-// The stock: the list, and one product.
+// The stock: the list, one product, and what expires soon.
 
 import { useLocation } from "../../ui/locations.js";
 import { h, useLayoutEffect } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
+import { Expiring } from "../expiry/view.js";
 import { StockList } from "./list.js";
 import { OneStock } from "./one.js";
 
 /** @param {import("../../ui/routes.js").Route} route */
 export function View({ parts: [part] }) {
   const location = useLocation();
+  if (part === "expiring") {
+    return h(Expiring, { location });
+  }
   if (part === "all") {
     return h(ToAllProducts, null);
   }

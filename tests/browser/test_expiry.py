@@ -1,0 +1,67 @@
+"""A grocer's round: a delivery with dates, Home's list, a reduced label at an offline till, and a write-off."""
+
+from datetime import timedelta
+
+from selenium.webdriver import Keys
+
+from tests.support.browser.till_driver import booked, open_counter, pay, scan, stock_of, total_is
+
+
+def test_a_grocer_receives_reduces_sells_and_writes_off(page, site, today):
+    milk, cream, ham = (site.product(0, price="4.00") for _ in range(3))
+    page.open("/office#/delivery")
+    for product in (milk, cream, ham):
+        page.field("Scan a barcode").send_keys(product["barcode"] + Keys.ENTER)
+        page.fill(f"Quantity of {product['name']}", "5")
+    page.field("Enter expiry dates").click()
+    for product, days in ((milk, 1), (cream, -1), (ham, 3)):
+        page.fill(f"Expiry date of {product['name']}", str(today + timedelta(days=days)))
+    page.check("delivery-dates")
+    page.resize(390)
+    page.check("delivery-dates-phone")
+    page.resize(1280)
+    page.click("Save the delivery")
+    page.see("3 products were received.")
+
+    page.click("Home")
+    page.click("3 products expire soon")
+    page.see("1 has expired", "About 5 left")
+    page.check("home-expiring")
+    page.click("Write off", row=cream["name"])
+    page.fill("Quantity", "4")
+    page.click("Write off")
+    page.see("2 products expire soon")
+    assert stock_of(site, cream) == (1, 0)
+    page.click("Reduce", row=milk["name"])
+    page.click("2.00")
+    page.fill("Quantity", "2")
+    page.check("reduce")
+    page.click("Make labels")
+    page.see("2 labels")
+    page.screenshot("reduced-labels")
+    [label] = site.get("/reduced-labels")["labels"]
+
+    page.open("/office#/stock/expiring")
+    page.see("2 reduced to $2.00", label["code"])
+    page.check("expiring")
+    page.resize(390)
+    page.check("expiring-phone")
+    page.click("None left", row=ham["name"])
+    page.click("None left")
+    page.see_no(ham["name"])
+    assert stock_of(site, ham) == (5, 0)
+
+    open_counter(page)
+    scan(page, label["code"], milk["barcode"])
+    total_is(page, "$6.00")
+    site.line.is_cut = True
+    scan(page, label["code"], label["code"])
+    total_is(page, "$10.00")
+    page.screenshot("till-reduced")
+    pay(page)
+    page.see("Sale complete, saved offline")
+    site.line.mend()
+    sale = booked(site, milk)
+    assert (sale["total"], [flag["kind"] for flag in sale["flags"]]) == ("10.00", ["LABEL_OVERUSED"])
+    page.open(f"/office#/sales/{sale['order_id']}")
+    page.see("is for 2, and has now sold 3.")
