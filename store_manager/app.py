@@ -38,6 +38,7 @@ from store_manager.controllers.ring import cluster, ring_page
 from store_manager.controllers.shop import locations, office_page, promotion_overlaps, shop, till_page
 from store_manager.controllers.spreadsheets import spreadsheets
 from store_manager.controllers.stock import expiring_goods, stocks
+from store_manager.controllers.stocktakes import stocktakes
 from store_manager.controllers.system import backups, explanations, health, progress
 from store_manager.controllers.till_records import till_records
 from store_manager.database.connections import connect
@@ -103,6 +104,7 @@ NAMESPACES = (
     supplier_returns.ns,
     bills.ns,
     transfers.ns,
+    stocktakes.ns,
     mails.ns,
     keys.ns,
     staff.ns,

@@ -11,6 +11,7 @@ from typing import Any
 GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "products": ("The products, also in bulk for a till", ("products", "categories", "brands", "tags", "catalogue")),
     "stocks": ("Units on hand, reserved and available, and their movements", ("stocks",)),
+    "stocktakes": ("Counts that several people share", ("stocktakes",)),
     "orders": ("Orders, from reservation to hand-over", ("orders", "addresses")),
     "sales": ("Sales in one request, exchanges, returns and receipts", ("sales", "receipts")),
     "invoices": ("Invoices, credit notes and quotes", ("invoices", "quotes")),

@@ -9,6 +9,7 @@ from store_manager.services.customers import users
 from store_manager.services.indexes import consignment_listings, order_listings
 from store_manager.services.money import account_listing
 from store_manager.services.orders import quotes
+from store_manager.services.stocktakes import stocktakes
 
 if TYPE_CHECKING:
     from store_manager.services.indexes.indexed_resources import IndexedResource
@@ -20,6 +21,7 @@ INDEXED_RESOURCES: tuple[IndexedResource[Any], ...] = (
     products.INDEXED,
     low_stock.INDEXED,
     quotes.INDEXED,
+    stocktakes.INDEXED,
     suppliers.INDEXED,
     users.INDEXED,
 )

@@ -1,0 +1,1 @@
+"""Stocktakes: several people count shelves, and a manager books the sums."""
