@@ -44,7 +44,7 @@ _LINE_COLUMNS = (
 )
 _FIND_ROUTES = prepare(
     ConsignmentRow.objects.filter(consignment_id__in=param("ids"), step=0, line=0).only(
-        ["consignment_id", "line", "source", "closed_at", "updated_at"]
+        ["consignment_id", "line", "source", "closed_at", "updated_at", "kind", "destination", "supplier_name"]
     )
 )
 _INSERT = prepare(ConsignmentRow.objects.insert(*_OWN_COLUMNS))

@@ -24,7 +24,7 @@ import { columns, loadedRecord, RecordPage } from "../record.js";
 import { nothing } from "../record-lists.js";
 import { named } from "../scope.js";
 import { Section } from "../section.js";
-import { nameReason } from "./reasons.js";
+import { linkOfMovement, nameDocument, nameMovement } from "./reasons.js";
 import { minimumOf } from "./urgency.js";
 import { costField, Everywhere, Revaluation, valueFigure } from "./value.js";
 
@@ -292,9 +292,9 @@ function Movements({ product, location, version }) {
       wraps: true,
       empty: nothing(t("no_movements")),
       keyOf: (one) => one.movement_id,
-      linkTo: ({ order_id }) => Boolean(order_id) && may("list_orders") && href("sales", String(order_id)),
+      linkTo: linkOfMovement,
       columns: [
-        { title: t("reason"), isLong: true, cell: nameReason, note: (one) => one.note },
+        { title: t("reason"), isLong: true, cell: (one) => nameMovement(one, location), note: nameDocument },
         {
           title: t("when"),
           place: "note",
