@@ -13,6 +13,7 @@ The same request ends these, with the same `Idempotency-Key` if it had one:
 - The record of a batch says `unknown` for lines that are done.
 - The records of the tills are uploaded or applied in part. Meanwhile an audit can find an order without its effects.
 - A recovery code has set the PIN, but has not signed the owner in. The code works for 15 more minutes.
+- A stocktake is booked in part. Its page offers to go on.
 - A quote is withdrawn, and the one that replaces it is missing.
 - A product has forgotten a former SKU that another product still has. Scans are right meanwhile.
 - A new account is only an empty card.
