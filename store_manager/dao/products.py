@@ -6,15 +6,13 @@ from typing import TYPE_CHECKING, Any
 
 from cassandra import ConsistencyLevel
 
-from store_manager.dao import chunks
-from store_manager.dao.versioned import MAX_KEYS, VersionedRows
+from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare
 from store_manager.models.claims import ResourceState
 from store_manager.models.product_details import NO_DETAILS
 from store_manager.models.products import FIXED, Product, list_option_names
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
     from uuid import UUID
 
 
@@ -30,8 +28,6 @@ ROWS = VersionedRows(
 
 insert, find, find_many = ROWS.insert, ROWS.find, ROWS.find_many
 
-PRICE_COLUMNS = ("product_id", "state", "category", "price", "prices", "price_per", "currency", "updated_at")
-_FIND_PRICES = prepare(Product.objects.filter(product_id__in=param("ids")).only(PRICE_COLUMNS))
 _UNCHANGED = Product.objects.filter(product_id=param()).iff(version=param())
 _TOUCH = prepare(_UNCHANGED.update(updated_at=param()))
 
@@ -74,11 +70,3 @@ def touch(product: Product, level: str) -> bool:
     Consistency: LWT on `version`, committed at `level`. Safe to send again. Partition: (product_id).
     """
     return _TOUCH.run(product, if_version=product.version, level=ConsistencyLevel.name_to_value[level])
-
-
-def find_prices(product_ids: Iterable[UUID]) -> list[Product]:
-    """Return those of these products that exist, with only the columns by which a stock is valued.
-
-    Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
-    """
-    return [row for ids in chunks.split(product_ids, MAX_KEYS) for row in _FIND_PRICES.all(ids=ids)]

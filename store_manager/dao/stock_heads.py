@@ -10,24 +10,15 @@ from store_manager.database.statements import Statement
 from store_manager.models.products import Product
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
     from uuid import UUID
 
 
-def list_products_after(after: UUID | None, limit: int, columns: Sequence[str]) -> list[Product]:
-    """Return these columns of the products in any state that follow this one in the order of their tokens.
+def list_product_ids_after(after: UUID | None, limit: int) -> list[UUID]:
+    """Return the ids of the products in any state that follow this one in the order of their tokens.
 
     Consistency: the read level. Idempotent. Partitions: up to `limit`.
     """
     # CQL text, because cqlengine can't prepare a comparison of tokens.
     where, values = (" WHERE token(product_id) > token(?)", [after, limit]) if after else ("", [limit])
-    statement = Statement(f"SELECT {Product.cql_names(*columns)} FROM {Product.table_name()}{where} LIMIT ?")
-    return [Product.from_row(row) for row in get_session().execute(statement, values, fetch_size=limit + 1)]
-
-
-def list_product_ids_after(after: UUID | None, limit: int) -> list[UUID]:
-    """Return the ids of `list_products_after`.
-
-    Consistency: the read level. Idempotent. Partitions: up to `limit`.
-    """
-    return [product.product_id for product in list_products_after(after, limit, ["product_id"])]
+    statement = Statement(f"SELECT product_id FROM {Product.table_name()}{where} LIMIT ?")
+    return [row["product_id"] for row in get_session().execute(statement, values, fetch_size=limit + 1)]

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from datetime import date, timedelta
+from typing import TYPE_CHECKING
 
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
 from store_manager.models.frozen_columns import FrozenMap
 from store_manager.models.text_enums import TextEnum
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from uuid import UUID
 
 BOOK = "store"
 """The only partition."""
@@ -62,6 +67,19 @@ class MonthClosing(StoreModel):
     def first_open_day(self) -> date:
         """The day on which later facts of its months show."""
         return next_month(self.month)
+
+
+def list_closed_months(
+    closings: Iterable[MonthClosing], first: date = date.min, last: date = date.max
+) -> list[tuple[UUID, date]]:
+    """Return the months of these closings that have any of these days, each with its closing's id."""
+    months = []
+    for closing in closings:
+        month = max(closing.first_month, first.replace(day=1))
+        while month <= min(closing.month, last):
+            months.append((closing.closing_id, month))
+            month = next_month(month)
+    return months
 
 
 class ClosedMoney(StoreModel):

@@ -1,26 +1,31 @@
-"""Audits the money of closed months: the frozen days add up to their totals, and equal the bookings that they had."""
+"""Audits the sums of closed months: the money equals its bookings, and the stock equals its products' books."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from datetime import date, timedelta
+from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import month_closings as closing_rows
+from store_manager.dao import valuations as valuation_rows
 from store_manager.dao.scans import ScanPage
 from store_manager.maintenance.audit.findings import Check, Code, Finding, Severity
 from store_manager.models.journal import Figures
 from store_manager.models.locations import ALL, MAIN
-from store_manager.models.month_closings import MonthClosing
+from store_manager.models.month_closings import MonthClosing, list_closed_months
 from store_manager.services.money import journal, untaxed
-from store_manager.services.reports import closed_money
+from store_manager.services.reports import closed_money, closed_stock_sums
+from store_manager.services.reports.closed_stock_sums import Catalogue
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from uuid import UUID
 
     from store_manager.models.month_closings import ClosedMoney
+    from store_manager.services.reports.closed_stock_sums import Month
 
 
 class ClosedMoneyCheck(Check[MonthClosing, "UUID"]):
@@ -46,6 +51,37 @@ class ClosedMoneyCheck(Check[MonthClosing, "UUID"]):
                 return list(_judge(closing, former))
             former = closing
         return []
+
+
+class ClosedStockSumCheck(Check["Month", "Month"]):
+    """Checks the stored sums of the stock in every closed month. `StockBooksCheck` checks what they add up."""
+
+    name = "closed_stock_sums"
+
+    @cached_property
+    def _catalogue(self) -> Catalogue:
+        return Catalogue.read()
+
+    def pages(self) -> Iterator[ScanPage[Month]]:
+        """Yield each closed month."""
+        months = list_closed_months(closing_rows.list_valid())
+        for number, month in enumerate(months, 1):
+            yield ScanPage([month], number / len(months))
+
+    def select_suspects(self, items: list[Month]) -> list[Month]:
+        """Return every month."""
+        return items
+
+    def inspect(self, key: Month) -> list[Finding]:
+        """Return a finding if a month has sums, and they are wrong. Without them, the next report makes them."""
+        stored = closed_stock_sums.find_stored(key, [one.location for one in shop.read().all_locations])
+        if stored is None:
+            return []
+        if stored == closed_stock_sums.add_up(key, self._catalogue._replace(hidden_ids=stored.left_out_product_ids)):
+            return []
+        what = "The stored sums of the closed month differ from its products' books"
+        repair = partial(valuation_rows.delete_closed_sums, *key)
+        return [Finding(Code.CLOSED_STOCK_WRONG, what, f"closed_stock_sums {key[1]:%Y-%m}", repair=repair)]
 
 
 def _judge(closing: MonthClosing, former: MonthClosing | None) -> Iterator[Finding]:

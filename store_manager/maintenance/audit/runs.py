@@ -26,7 +26,7 @@ from store_manager.maintenance.audit.claims import PRODUCTS, USERS, ClaimCheck, 
 from store_manager.maintenance.audit.findings import Check, Finding, GracePeriod, Severity
 from store_manager.maintenance.audit.gift_cards import CardCheck
 from store_manager.maintenance.audit.invoices import InvoiceCheck, MissingCreditNoteCheck
-from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
+from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck, ClosedStockSumCheck
 from store_manager.maintenance.audit.orders import OrderCheck
 from store_manager.maintenance.audit.purchasing import ConsignmentCheck
 from store_manager.maintenance.audit.reservations import ReservationCheck
@@ -87,6 +87,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         JournalCheck(grace, bookings.checksums),
         JournalSumCheck(grace),
         ClosedMoneyCheck(grace),
+        ClosedStockSumCheck(grace),
         InvoiceCheck(grace),
         MissingCreditNoteCheck(grace),
         BillCheck(grace),

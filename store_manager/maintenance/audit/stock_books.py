@@ -26,7 +26,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_repeatedly
 from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.locations import MAIN
-from store_manager.models.month_closings import next_month
+from store_manager.models.month_closings import list_closed_months
 from store_manager.models.products import Product
 from store_manager.models.valuations import PRODUCT_SOURCE, Valuation, source_of_transfer
 from store_manager.services.shop import shop
@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from store_manager.models.month_closings import MonthClosing
     from store_manager.models.stocks import Movement, Stock
     from store_manager.models.valuations import ClosedStock
-    from store_manager.services.valuation.rules import Facts, Totals
+    from store_manager.services.valuation.rules import Facts
 
 
 PRODUCTS_PER_PAGE = 100
@@ -96,7 +96,7 @@ class _StoredBooks:
         self._basis = Basis.of(shop.read())
         self._closings = closing_rows.list_valid()
         self._closed = defaultdict[tuple[UUID, UUID], list["ClosedStock"]](list)
-        for row in valuation_rows.find_closed(list(_list_months(self._closings)), product_ids, valuation_rows.WHOLE):
+        for row in valuation_rows.find_closed(list_closed_months(self._closings), product_ids, valuation_rows.WHOLE):
             self._closed[row.product_id, row.closing_id].append(row)
         self._valuations = valuation_rows.find_many(product_ids, valuation_rows.WHOLE)
         locations = {*self._basis.locations, *(code for closing in self._closings for code in closing.set_up_days)}
@@ -137,7 +137,7 @@ class _StoredBooks:
             rows = self._closed[product_id, closing.closing_id]
             if not _ClosingCheck(reader, closing, _basis_of(self._closings[:count]), former, closed).agrees_with(rows):
                 yield _describe_closing(product_id, closing)
-            closed = Closed(closing.last_day, _read_totals(rows))
+            closed = Closed(closing.last_day, closed_stock.read_totals(rows))
             former = closing
 
         row = self._valuations.get(product_id)
@@ -237,18 +237,6 @@ class _FactReader:
     def _find_transfer(self, versions: Mapping[str, int], transfer_id: UUID) -> Consignment | None:
         transfer, steps = self._documents.find_consignment(transfer_id), versions.get(source_of_transfer(transfer_id))
         return transfer.until(steps) if transfer and steps else transfer
-
-
-def _list_months(closings: list[MonthClosing]) -> Iterator[tuple[UUID, date]]:
-    for closing in closings:
-        month = closing.first_month
-        while month <= closing.month:
-            yield closing.closing_id, month
-            month = next_month(month)
-
-
-def _read_totals(rows: list[ClosedStock]) -> Totals:
-    return packing.unpack_totals(rows[-1].totals or "[]") if rows else {}
 
 
 def _basis_of(closings: list[MonthClosing]) -> Basis:

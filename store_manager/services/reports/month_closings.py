@@ -9,7 +9,7 @@ rows that nobody reads.
 from __future__ import annotations
 
 from contextlib import suppress
-from datetime import date
+from datetime import date, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import NAMESPACE_OID, uuid4, uuid5
@@ -24,16 +24,18 @@ from store_manager.database import context
 from store_manager.errors import Conflict, Contended, DatabaseUnavailable, NotFound, ReportNotReady, StoreError
 from store_manager.models.changes import LOCATION, REOPENED
 from store_manager.models.locations import ALL, MAIN
-from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, next_month
+from store_manager.models.month_closings import BOOK, ClosingAction, MonthClosing, list_closed_months, next_month
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.indexes.sales_sums import SAFE_LEVELS
 from store_manager.services.money import journal
-from store_manager.services.reports import closed_money
+from store_manager.services.reports import closed_money, closed_stock_sums, stock_scans, stock_totals
+from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports, outcomes
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import upgrades
-from store_manager.services.valuation import closed_stock, packing, valuations
+from store_manager.services.valuation import closed_stock, valuations
+from store_manager.services.valuation.accounts import Accounts
 from store_manager.services.valuation.bases import Basis
 
 if TYPE_CHECKING:
@@ -47,6 +49,8 @@ if TYPE_CHECKING:
 
 MAX_ATTEMPTS = 3
 """How often a closing begins, if late sales or other closings keep arriving."""
+SHARE_OF_STOCKS = 0.95
+"""How much of a closing is done once every product has its rows."""
 
 
 class Closing(NamedTuple):
@@ -187,11 +191,13 @@ def _store_rows(closing: MonthClosing, former: MonthClosing | None, basis: Basis
     first_of_money = closed_money.store(closing.closing_id, former, closing.last_day, timezones)
     closing.first_month = min(closing.first_month, first_of_money)
     for product_ids in valuations.scan_product_ids():
-        for valued in valuations.refresh(product_ids, basis):
-            if valued.row.closing_id != (former.closing_id if former else None):
-                return False
-            first_of_stock = closed_stock.store(valued, closing.closing_id, former, closing.month)
-            closing.first_month = min(closing.first_month, first_of_stock)
+        first_of_stock = closed_stock.store(product_ids, basis, closing, former)
+        if first_of_stock is None:
+            return False
+        closing.first_month = min(closing.first_month, first_of_stock)
+        long_reports.advance(SHARE_OF_STOCKS * stock_scans.estimate_share(product_ids[-1].hex))
+    with long_reports.step(SHARE_OF_STOCKS, 1):
+        closed_stock_sums.find(list_closed_months([closing]), [])
     closing.made_at = clocks.now()
     return closed_money.has_all_bookings(closing, timezones)  # the stock may have a sale that the money lacks
 
@@ -201,10 +207,8 @@ def _delete_rows(closing: MonthClosing, locations_of_money: Iterable[str]) -> No
     with suppress(DatabaseUnavailable), outcomes.preparing():
         for location in locations_of_money:
             closing_rows.delete_money(closing.closing_id, location)
-        month = closing.first_month
-        while month <= closing.month:
-            valuation_rows.delete_closed(closing.closing_id, month)
-            month = next_month(month)
+        for closing_id, month in list_closed_months([closing]):
+            valuation_rows.delete_closed(closing_id, month)
 
 
 def reopen(closing_id: UUID) -> None:
@@ -273,9 +277,7 @@ def read_figures(closing_id: UUID) -> ClosedFigures:
 
 @long_reports.resumable
 def _sum_stock(closing_id: UUID, month: date) -> Decimal:
-    cents = 0
-    for product_ids in valuations.scan_product_ids():
-        long_reports.advance()
-        for row in valuation_rows.find_closed([(closing_id, month)], product_ids, "totals"):
-            cents += sum(value for _, value in packing.unpack_totals(row.totals).values())
-    return Basis.of().to_money(cents)
+    accounts = Accounts(month, next_month(month) - timedelta(days=1))
+    books = closed_stock_sums.read_books([(closing_id, month)], Scope(ALL).locations, shows_all=True)
+    balances = stock_totals.join(accounts, books).closings
+    return accounts.basis.to_money(sum(one.on_hand[1] + one.in_transit[1] for one in balances))

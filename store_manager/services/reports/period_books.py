@@ -51,7 +51,7 @@ def read(days: DayRange) -> PeriodBooks:
     with long_reports.step(0.1, 0.5):
         steps = revenue_steps.sum_orders(days, books)
     with long_reports.step(0.5, 1):
-        stock, _ = roll_forward.sum_stocks(days, None, None)
+        stock = roll_forward.read_figures(days)
     revenue, goods = key_figures.revenue_of(figures), stock.amounts
     amounts = {
         "revenue": revenue,

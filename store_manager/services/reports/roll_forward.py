@@ -6,13 +6,18 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.database import context
-from store_manager.services.reports import stock_scans
+from store_manager import clocks
+from store_manager.errors import ReportNotReady
+from store_manager.services.reports import holdings, stock_scans, stock_totals, top_lines, whole_stock
 from store_manager.services.reports.stock_accounts import StockAccounts
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.reports.stock_totals import Totals
+from store_manager.services.reports.top_lines import Ranking
 from store_manager.services.requests import long_reports, paging
 from store_manager.services.shop.values import SOLD_AHEAD
-from store_manager.services.valuation.rules import Figure
+from store_manager.services.valuation.accounts import Accounts
+from store_manager.services.valuation.bases import Basis
+from store_manager.services.valuation.rules import LOSSES, Figure
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -20,8 +25,8 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.services.reports.sales import DayRange
+    from store_manager.services.reports.top_lines import Top
     from store_manager.services.valuation.accounts import Account
-    from store_manager.services.valuation.bases import Basis
 
 AMOUNTS = {
     Figure.INITIAL_STOCK: "initial_stock",
@@ -30,10 +35,7 @@ AMOUNTS = {
     Figure.TRANSFERS: "transfers",
     Figure.SALES: "cost_of_sales",
     Figure.PRICE_DIFFERENCES: "cost_of_sales",
-    Figure.DAMAGED: "losses",
-    Figure.LOST: "losses",
-    Figure.MISSING: "losses",
-    Figure.CORRECTED: "losses",
+    **dict.fromkeys(LOSSES, "losses"),
     Figure.SURPLUSES: "surpluses",
     Figure.SOLD_AHEAD: "surpluses",
     Figure.REVALUATIONS: "revaluations",
@@ -70,25 +72,30 @@ class StockFigures:
 
 
 class _Sums:
-    """Adds up accounts."""
+    """The amounts of some totals."""
 
-    def __init__(self, *accounts: Account) -> None:
+    def __init__(self, totals: Totals) -> None:
         self.cents = Counter[str]()
         self.unknown_units = Counter[str]()
-        for account in accounts:
-            self.add(account)
-
-    def add(self, account: Account) -> None:
-        for name, balances in (("opening", account.opening), ("closing", account.closing)):
-            for units, cents in (balances.on_hand, balances.in_transit):
-                self._add(name, units, cents, has_cost=balances.has_cost)
-        self.cents[_OWED] += account.closing.sold_ahead[1]
-        for entry, has_cost in account.entries:
+        for name, several in (("opening", totals.openings), ("closing", totals.closings)):
+            for balances in several:
+                for units, cents in (balances.on_hand, balances.in_transit):
+                    self._add(name, units, cents, has_cost=balances.has_cost)
+        self.cents[_OWED] = sum(balances.sold_ahead[1] for balances in totals.closings)
+        for entry, has_cost in totals.entries:
             self._add(AMOUNTS[entry.figure], entry.units, entry.value, has_cost=has_cost)
             if entry.figure in (Figure.SOLD_AHEAD, Figure.PRICE_DIFFERENCES):
                 self._add(entry.figure.value, entry.units, entry.value, has_cost=has_cost)
             if entry.is_correction:
                 self.cents[_CORRECTIONS] += entry.value
+
+    @classmethod
+    def of(cls, account: Account) -> _Sums:
+        return cls(Totals([account.opening], account.entries, [account.closing]))
+
+    def adds_to(self, figure: str | None) -> bool:
+        """Tell whether it adds to this figure, or to any."""
+        return any(self.cents[name] or self.unknown_units[name] for name in ((figure,) if figure else SHOWN))
 
     def _add(self, name: str, units: int, cents: int, *, has_cost: bool) -> None:
         self.cents[name] += cents
@@ -104,19 +111,24 @@ class _Sums:
 
 
 def sum_stocks(days: DayRange, product_id: UUID | None, cursor: str | None) -> tuple[Figures, str | None]:
-    """Return the figures of all stocks. If the time runs out, the cursor leads to the figures of the others."""
-    allowed_s, sums = context.require_time(), _Sums()
-    first = after = paging.decode_cursor(cursor, stock_scans.CURSOR)
-    accounts, scope = StockAccounts(days.start, days.end), Scope(days.location, product_id)
-    with stock_scans.stopping_at_deadline(lambda: after != first):
-        while True:
-            found, after = accounts.read_lines(scope, lambda _: True, after=after, limit=None)
-            for stock in found:
-                sums.add(stock.account)
-            if after is None or context.require_time() < allowed_s / 4:
-                break
-            long_reports.advance(stock_scans.estimate_share(after))
-    return sums.to_figures(accounts.basis), after and paging.encode_cursor(after)
+    """Return the figures of all stocks. If the time runs out, they are zero, and the cursor leads to the real ones."""
+    holdings.read_cursor(cursor, stock_scans.PERCENT)
+    try:
+        return read_figures(days, product_id), None
+    except ReportNotReady as error:  # callers of this report follow `next`, and expect no such error
+        return _Sums(Totals([], [], [])).to_figures(Basis.of()), holdings.write_waiting_cursor(clocks.now(), error)
+
+
+@long_reports.resumable
+def read_figures(days: DayRange, product_id: UUID | None = None) -> Figures:
+    """Return the figures of all stocks, or of one product's. Raises `ReportNotReady`."""
+    accounts, scope = Accounts(days.start, days.end), Scope(days.location, product_id)
+    if product_id is None:
+        return _Sums(stock_totals.read(accounts, scope)).to_figures(accounts.basis)
+    own = [stock.account for stock in whole_stock.walk_accounts(accounts, scope, whole_stock.STATES)]
+    entries = [entry for account in own for entry in account.entries]
+    totals = Totals([account.opening for account in own], entries, [account.closing for account in own])
+    return _Sums(totals).to_figures(accounts.basis)
 
 
 def find_stocks(
@@ -125,10 +137,31 @@ def find_stocks(
     """Return a page of the stocks that add to this figure, or to any."""
 
     def is_wanted(account: Account) -> bool:
-        sums = _Sums(account)
-        return any(sums.cents[name] or sums.unknown_units[name] for name in ((figure,) if figure else SHOWN))
+        return _Sums.of(account).adds_to(figure)
 
     accounts, after = StockAccounts(days.start, days.end), paging.decode_cursor(cursor, stock_scans.CURSOR)
     found, last = accounts.read_lines(Scope(days.location, product_id), is_wanted, after=after, limit=limit)
-    lines = [StockFigures(product, at, _Sums(account).to_figures(accounts.basis)) for product, at, account in found]
+    lines = [StockFigures(product, at, _Sums.of(account).to_figures(accounts.basis)) for product, at, account in found]
     return paging.Page(lines, last and paging.encode_cursor(last))
+
+
+@dataclass(frozen=True)
+class _SummedStock:
+    product: Product
+    location: str
+    sums: _Sums
+
+
+@long_reports.resumable
+def rank_stocks(days: DayRange, product_id: UUID | None, figure: str | None, top: Top) -> Ranking[StockFigures]:
+    """Return the stocks of `find_stocks` that add or take the most, by default at the end. Raises `ReportNotReady`."""
+    accounts = Accounts(days.start, days.end)
+    basis = accounts.basis
+    stocks = whole_stock.walk_accounts(accounts, Scope(days.location, product_id), whole_stock.NAMES)
+    summed = (_SummedStock(product, location, _Sums.of(account)) for product, location, account in stocks)
+
+    def amounts_of(stock: _SummedStock) -> dict[str, Decimal]:
+        return {"value": basis.to_money(abs(stock.sums.cents[figure or "closing"]))}
+
+    first, totals = top_lines.rank((stock for stock in summed if stock.sums.adds_to(figure)), top, amounts_of)
+    return Ranking([StockFigures(one.product, one.location, one.sums.to_figures(basis)) for one in first], totals)

@@ -11,7 +11,6 @@ from store_manager.services.valuation.accounts import Accounts
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
-    from datetime import date
     from decimal import Decimal
     from uuid import UUID
 
@@ -43,27 +42,14 @@ class StockAccount(NamedTuple):
 class StockAccounts(Accounts):
     """The accounts of a report, in pages."""
 
-    def __init__(self, first: date, last: date, *, with_prices: bool = False) -> None:
-        super().__init__(first, last)
-        self._portions = stock_scans.Portions(with_prices=with_prices)
-
     def read_lines(
-        self, scope: Scope, keep: Callable[[Account], bool], *, after: str | None, limit: int | None
+        self, scope: Scope, keep: Callable[[Account], bool], *, after: str | None, limit: int
     ) -> tuple[list[StockAccount], str | None]:
-        """Return the next accounts that `keep` accepts, as `stock_scans.read_lines` does.
-
-        Lines without a limit are only added up, so their products have just the columns of `Portions.find_listed`.
-        """
-        find_products = self._portions.find_listed if limit is None else stock_scans.find_products
-        describe = partial(self._describe, keep, find_products)
-        return stock_scans.read_lines(scope, describe, after=after, limit=limit, portions=self._portions)
+        """Return the next accounts that `keep` accepts, as `stock_scans.read_lines` does."""
+        return stock_scans.read_lines(scope, partial(self._describe, keep), after=after, limit=limit)
 
     def _describe(
-        self,
-        keep: Callable[[Account], bool],
-        find_products: Callable[[set[UUID]], dict[UUID, Product]],
-        product_ids: list[UUID],
-        locations: list[str],
+        self, keep: Callable[[Account], bool], product_ids: list[UUID], locations: list[str]
     ) -> Iterator[tuple[StockPlace, StockAccount]]:
         found = self.read(product_ids, locations)
         kept = [
@@ -72,7 +58,7 @@ class StockAccounts(Accounts):
             for location in locations
             if (account := found[product_id].get(location)) and keep(account)
         ]
-        products = find_products({place.product_id for place, _ in kept})
+        products = stock_scans.find_products({place.product_id for place, _ in kept})
         for place, account in kept:
             if product := products.get(place.product_id):
                 yield place, StockAccount(product, place.location, account)

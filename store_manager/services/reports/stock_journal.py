@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.services.reports import stock_scans
+from store_manager.services.reports import stock_totals
 from store_manager.services.reports.roll_forward import AMOUNTS
-from store_manager.services.reports.stock_accounts import StockAccounts
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
 from store_manager.services.shop.values import SOLD_AHEAD
+from store_manager.services.valuation.accounts import Accounts
 from store_manager.services.valuation.rules import Figure
 
 if TYPE_CHECKING:
@@ -49,15 +49,11 @@ class Document(NamedTuple):
 @long_reports.resumable
 def sum_debits(days: DayRange) -> dict[Document, dict[str, Decimal]]:
     """Return what each document debits to each account. A credit is negative. Raises `ReportNotReady`."""
-    accounts, after = StockAccounts(days.start, days.end), None
+    accounts = Accounts(days.start, days.end)
     sums = defaultdict[Document, Counter[str]](Counter)
-    while True:
-        found, after = accounts.read_lines(Scope(days.location), lambda one: bool(one.entries), after=after, limit=None)
-        for entry, _ in (entry for stock in found for entry in stock.account.entries):
-            debits = sums[Document(entry.day, entry.place.location, entry.is_correction)]
-            debits[GOODS_IN_TRANSIT if entry.place.is_transit else INVENTORY] += entry.value
-            debits[_ACCOUNT_OF[entry.figure]] -= entry.value
-        if after is None:
-            to_money = accounts.basis.to_money
-            return {key: {name: to_money(of[name]) for name in ACCOUNTS if of[name]} for key, of in sums.items()}
-        long_reports.advance(stock_scans.estimate_share(after))
+    for entry, _ in stock_totals.read(accounts, Scope(days.location)).entries:
+        debits = sums[Document(entry.day, entry.place.location, entry.is_correction)]
+        debits[GOODS_IN_TRANSIT if entry.place.is_transit else INVENTORY] += entry.value
+        debits[_ACCOUNT_OF[entry.figure]] -= entry.value
+    to_money = accounts.basis.to_money
+    return {key: {name: to_money(of[name]) for name in ACCOUNTS if of[name]} for key, of in sums.items()}

@@ -13,24 +13,27 @@ from store_manager.models.claims import ResourceState
 from store_manager.models.consignments import StepAction
 from store_manager.models.locations import ALL
 from store_manager.models.stocks import MovementReason, stock_id_of
-from store_manager.services.reports import sales, stock_scans
+from store_manager.services.catalogue.selections import Selection
+from store_manager.services.reports import sales, stock_scans, top_lines, whole_stock
 from store_manager.services.reports.stock_accounts import Valued
 from store_manager.services.reports.stock_scans import Scope
-from store_manager.services.requests import paging
+from store_manager.services.requests import long_reports, paging
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.valuation import valuations
 from store_manager.services.valuation.bases import Basis
 from store_manager.services.valuation.movements import History
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
     from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock, StockPlace
-    from store_manager.services.catalogue.selections import Selection
     from store_manager.services.reports.sales import DayRange
+    from store_manager.services.reports.top_lines import Ranking, Top
+    from store_manager.services.shop.facets import Facet
 
 _FINDS = ("COUNTED", MovementReason.CORRECTION, MovementReason.FOUND)
 """The reasons of movements that correct a stock, and bring no goods."""
@@ -64,41 +67,70 @@ def find_page(days: DayRange, selection: Selection, *, limit: int, cursor: str |
     In the whole chain, a sale at any location counts, and so do the units of any and those in transit.
     Raises `ReportNotReady`.
     """
-    after, scope, since = paging.decode_cursor(cursor, stock_scans.CURSOR), Scope(days.location), days.bounds[0]
+    after = paging.decode_cursor(cursor, stock_scans.CURSOR)
     if after is None:
         _sold.begin(days)
     sold = _sold.get(days, partial(_list_sold, days))
 
-    def has_no_sale(stock: Stock) -> bool:
-        return bool(stock.on_hand) and stock.place.product_id.hex not in sold
-
-    def was_there(stock: Stock) -> bool:
-        own = _look_back(stock, since)
-        if own.is_kept or days.location != ALL:
-            return own.is_kept
-        found = stock_rows.find_many(map(partial(stock_id_of, stock.place.product_id), scope.locations))
-        others = [_look_back(one, since) for key, one in found.items() if key != stock.stock_id]
-        sent_by = clocks.now() if own.opening else since  # its own units may have left and come back
-        return any(one.opening for one in others) or _was_sent_before(own.arrivals, sent_by)
-
     def describe(product_ids: list[UUID], codes: list[str], /) -> Iterator[tuple[StockPlace, UnsoldStock | None]]:
-        stocks = list(filter(has_no_sale, stock_scans.list_stocks(product_ids, codes)))
+        stocks = _keep_without_sale(stock_scans.list_stocks(product_ids, codes), sold)
         found = stock_scans.find_products({stock.place.product_id for stock in stocks})
-        products = {key: product for key, product in found.items() if selection.matches(product)}
-        basis = Basis.of()
-        valued = valuations.find(products.keys(), basis)
+        return _describe(days, stocks, {key: product for key, product in found.items() if selection.matches(product)})
 
-        def describe_stock(stock: Stock) -> UnsoldStock | None:
-            product_id, location = stock.place
-            if product_id not in products or not was_there(stock):
-                return None
-            value = basis.value(stock.on_hand, valued[product_id].cost)
-            return UnsoldStock(products[product_id], location, Valued(stock.on_hand, value))
-
-        return stock_scans.describe_each(stocks, describe_stock)
-
-    lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit)
+    lines, last = stock_scans.read_lines(Scope(days.location), describe, after=after, limit=limit)
     return paging.Page(lines, paging.encode_cursor(last) if last else None)
+
+
+def rank(days: DayRange, selection: Selection, top: Top) -> Ranking[UnsoldStock]:
+    """Return the stocks of `find_page` with the highest value. Raises `ReportNotReady`."""
+    return _rank(days, tuple(selection.keys.items()), top)
+
+
+@long_reports.resumable
+def _rank(days: DayRange, facets: tuple[tuple[Facet, frozenset[str]], ...], top: Top) -> Ranking[UnsoldStock]:
+    scope, selection = Scope(days.location), Selection(dict(facets))
+    find_products = partial(whole_stock.find_products, scope, (*whole_stock.NAMES, *selection.columns))
+    with long_reports.step(0, 0.4):
+        sold, found = parallel.run(partial(_list_sold, days), find_products, pool="whole stock")
+    products = {key: product for key, product in found.items() if key.hex not in sold and selection.matches(product)}
+    with long_reports.step(0.4, 1):
+        portions = (_keep_without_sale(stocks, sold) for stocks in whole_stock.walk_stocks(scope, products))
+        lines = (line for stocks in portions for _, line in _describe(days, stocks, products) if line)
+        return top_lines.rank(lines, top, lambda line: {"value": line.on_hand.value})
+
+
+def _keep_without_sale(stocks: list[Stock], sold: frozenset[object]) -> list[Stock]:
+    return [stock for stock in stocks if stock.on_hand and stock.place.product_id.hex not in sold]
+
+
+def _describe(
+    days: DayRange, stocks: list[Stock], products: Mapping[UUID, Product]
+) -> Iterator[tuple[StockPlace, UnsoldStock | None]]:
+    """Yield each stock without a sale, with its line if its product is among these and was there all the time."""
+    basis = Basis.of()
+    valued = valuations.find(products.keys() & {stock.place.product_id for stock in stocks}, basis)
+    since = days.bounds[0]
+
+    def describe_stock(stock: Stock) -> UnsoldStock | None:
+        product_id, location = stock.place
+        if product_id not in products or not _was_there(stock, days):
+            return None
+        value = basis.value(stock.on_hand, valued[product_id].cost)
+        return UnsoldStock(products[product_id], location, Valued(stock.on_hand, value))
+
+    moved = dict(stock_scans.describe_each([stock for stock in stocks if stock.updated_at >= since], describe_stock))
+    return ((stock.place, moved[stock.place] if stock.place in moved else describe_stock(stock)) for stock in stocks)
+
+
+def _was_there(stock: Stock, days: DayRange) -> bool:
+    since = days.bounds[0]
+    own = _look_back(stock, since)
+    if own.is_kept or days.location != ALL:
+        return own.is_kept
+    found = stock_rows.find_many(map(partial(stock_id_of, stock.place.product_id), Scope(ALL).locations))
+    others = [_look_back(one, since) for key, one in found.items() if key != stock.stock_id]
+    sent_by = clocks.now() if own.opening else since  # its own units may have left and come back
+    return any(one.opening for one in others) or _was_sent_before(own.arrivals, sent_by)
 
 
 class _Past(NamedTuple):

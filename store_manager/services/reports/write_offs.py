@@ -5,35 +5,38 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass
 from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
+from store_manager.dao import valuations as valuation_rows
 from store_manager.models.locations import ALL
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
-from store_manager.services.reports import holdings, stock_scans
-from store_manager.services.reports.roll_forward import AMOUNTS
+from store_manager.services.reports import holdings, stock_scans, stock_totals, top_lines, whole_stock
 from store_manager.services.reports.stock_accounts import StockAccounts, Valued
+from store_manager.services.requests import long_reports
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
 from store_manager.services.valuation import valuations
 from store_manager.services.valuation.movements import list_lost
-from store_manager.services.valuation.rules import Figure
+from store_manager.services.valuation.rules import LOSSES, Figure
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import date
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.products import Product
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.reports.stock_scans import Scope
+    from store_manager.services.reports.top_lines import Ranking, Top
     from store_manager.services.valuation.accounts import Account
 
-_LOSSES = frozenset(figure for figure, amount in AMOUNTS.items() if amount == "losses")
 _IN_TRANSIT = "lost_in_transit"
-_CAUSES = (*_LOSSES, _IN_TRANSIT)
+_CAUSES = (*LOSSES, _IN_TRANSIT)
 
 
 @dataclass(frozen=True)
@@ -67,6 +70,34 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
     return Page(lines, holdings.write_cursor(began_at or clocks.now(), last))
 
 
+@long_reports.resumable
+def rank(scope: Scope, days: DayRange, top: Top) -> Ranking[WriteOff]:
+    """Return the stocks of `find_page` that lost the highest value. Raises `ReportNotReady`."""
+    accounts = StockAccounts(days.start, days.end)
+    incoming = _count_lost_incoming(scope.location, accounts)
+    with long_reports.step(0, 0.8):
+        product_ids = _list_suspects(accounts, scope, incoming)
+
+    def describe(some: list[UUID]) -> list[WriteOff]:
+        return [line for _, line in _describe(accounts, incoming, some, scope.locations)]
+
+    with long_reports.step(0.8, 1):
+        lines = chain.from_iterable(whole_stock.read_portions(describe, product_ids, scope))
+        return top_lines.rank(lines, top, _list_amounts)
+
+
+def _list_suspects(accounts: StockAccounts, scope: Scope, incoming: dict[UUID, Counter[date]]) -> list[UUID]:
+    """Return the products that may have lost units, in the order in which they are read fastest."""
+    if scope.product_id:
+        return [scope.product_id]
+    return valuation_rows.sort_by_bucket({*stock_totals.find_products_with_losses(accounts, scope), *incoming})
+
+
+def _list_amounts(line: WriteOff) -> dict[str, Decimal | None]:
+    by_cause = {f"{cause}_value": getattr(line, cause).value for cause in (*_CAUSES, "lost_incoming")}
+    return {"value": line.total.value, **by_cause}
+
+
 def _count_lost_incoming(location: str, accounts: StockAccounts) -> dict[UUID, Counter[date]]:
     """Return by product and day the units that transfers to one location have lost."""
     lost: dict[UUID, Counter[date]] = {}
@@ -82,7 +113,7 @@ def _count_lost_incoming(location: str, accounts: StockAccounts) -> dict[UUID, C
 def _describe(
     accounts: StockAccounts, incoming: dict[UUID, Counter[date]], product_ids: list[UUID], locations: list[str], /
 ) -> Iterator[tuple[StockPlace, WriteOff]]:
-    found = accounts.read(product_ids, locations, _LOSSES)
+    found = accounts.read(product_ids, locations, LOSSES)
     costs = valuations.find_costs(incoming.keys() & product_ids, accounts.basis)
 
     def value_lost(product_id: UUID, day: date, units: int) -> Valued:
@@ -108,7 +139,7 @@ def _describe(
 def _sum_losses(accounts: StockAccounts, account: Account | None) -> dict[str, list[Valued]]:
     losses: dict[str, list[Valued]] = {}
     for entry, has_cost in account.entries if account else ():
-        if entry.figure in _LOSSES:
+        if entry.figure in LOSSES:
             cause = _IN_TRANSIT if entry.place.is_transit and entry.figure is Figure.LOST else entry.figure
             losses.setdefault(cause, []).append(accounts.value(-entry.units, -entry.value, has_cost=has_cost))
     return losses

@@ -17,7 +17,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.models.locations import MAIN
 from store_manager.models.month_closings import ClosingAction, next_month
-from store_manager.services.reports import month_closings
+from store_manager.services.reports import closed_stock_sums, month_closings
 from store_manager.services.system import leases, restores, upgrades
 from store_manager.services.valuation.bases import Basis
 
@@ -76,7 +76,7 @@ def read_schedule() -> Schedule:
 
 
 def catch_up() -> None:
-    """Count today as a running day, and close the months that are due."""
+    """Count today as a running day, sum the closed months that lack their sums, and close the months that are due."""
     if not upgrades.is_finished():
         return
     today = Basis.of().day_of(clocks.now())
@@ -86,6 +86,7 @@ def catch_up() -> None:
         metadata_rows.record(RUNNING_DAYS, running)
     with leases.hold("month closings") as is_mine:
         if is_mine:
+            closed_stock_sums.catch_up()
             _close_due_months(today)
 
 

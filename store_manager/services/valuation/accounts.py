@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import valuations as valuation_rows
-from store_manager.models.month_closings import next_month
+from store_manager.models.month_closings import list_closed_months
 from store_manager.services.shop import shop
 from store_manager.services.valuation import packing, valuations
 from store_manager.services.valuation.bases import Basis
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
     from store_manager.services.valuation.packing import Books
     from store_manager.services.valuation.rules import Costs, Entry, Figure
+    from store_manager.services.valuation.valuations import Lookup
 
 
 class Balances(NamedTuple):
@@ -56,30 +57,24 @@ class Accounts:
         self._closings = closings = closing_rows.list_valid()
         self.closing = closings[-1] if closings else None
         self.has_open_days = self.closing is None or self.last > self.closing.last_day
-        self.closed_months: list[tuple[UUID, date]] = []
-        for closing in closings:
-            month = max(closing.first_month, self.first.replace(day=1))
-            while month <= min(closing.month, self.last):
-                self.closed_months.append((closing.closing_id, month))
-                month = next_month(month)
+        self.closed_months = list_closed_months(closings, self.first, self.last)
 
     def read(
-        self, product_ids: Collection[UUID], locations: Sequence[str], figures: Collection[Figure] = ()
+        self,
+        product_ids: Collection[UUID],
+        locations: Sequence[str],
+        figures: Collection[Figure] = (),
+        lookup: Lookup = valuations.BY_KEY,
     ) -> dict[UUID, dict[str, Account]]:
         """Return each product's accounts by location, without most of the empty ones. Raises `ReportNotReady`.
 
         If `figures` are given, a product without any entry of them counts as empty.
         """
-        packed = [
-            (row.product_id, row.books) for row in valuation_rows.find_closed(self.closed_months, product_ids, "books")
-        ]
-        if self.has_open_days:
-            until = clocks.bounds_of_day(self.last, self.basis.timezone)[1]
-            rows = valuations.find_books(product_ids, locations, until, self.basis, self.closing)
-            if any(row.closing_id != (self.closing and self.closing.closing_id) for row in rows.values()):
-                self._read_closings()  # somebody has just closed or reopened a month
-                return self.read(product_ids, locations, figures)
-            packed += [(product_id, row.books) for product_id, row in rows.items()]
+        of_open_days = self.read_open_books(product_ids, locations, lookup)
+        if of_open_days is None:
+            return self.read(product_ids, locations, figures, lookup)
+        closed = valuation_rows.find_closed(self.closed_months, product_ids, "books")
+        packed = [*((row.product_id, row.books) for row in closed), *of_open_days.items()]
         if figures:
             having = {product_id for product_id, text in packed if packing.may_have_entries(text, figures)}
             packed = [(product_id, text) for product_id, text in packed if product_id in having]
@@ -88,7 +83,23 @@ class Accounts:
         for product_id, text in packed:
             for location, books in packing.unpack_books(text, wanted).items():
                 parts[product_id][location].append(books)
-        return {key: {location: self._join(some) for location, some in found.items()} for key, found in parts.items()}
+        return {key: {location: self.join(some) for location, some in found.items()} for key, found in parts.items()}
+
+    def read_open_books(
+        self, product_ids: Collection[UUID], locations: Sequence[str], lookup: Lookup
+    ) -> dict[UUID, str] | None:
+        """Return the packed books of the open days, if there are any. Raises `ReportNotReady`.
+
+        Return None if somebody has just closed or reopened a month. The accounts then have the new closings.
+        """
+        if not self.has_open_days:
+            return {}
+        until = clocks.bounds_of_day(self.last, self.basis.timezone)[1]
+        rows = valuations.find_books(product_ids, locations, until, self.basis, self.closing, lookup)
+        if any(row.closing_id != (self.closing and self.closing.closing_id) for row in rows.values()):
+            self._read_closings()
+            return None
+        return {product_id: row.books for product_id, row in rows.items()}
 
     def find_basis(self, location: str, day: date) -> Basis:
         """Return the present settings, but with the location's last day of set-up as the day's closing had it."""
@@ -103,7 +114,8 @@ class Accounts:
         rows = valuation_rows.find_closed(months, [product_id], "costs")
         return packing.unpack_costs(rows[0].costs) if rows else None
 
-    def _join(self, parts: list[Books]) -> Account:
+    def join(self, parts: list[Books]) -> Account:
+        """Return the account of books that follow each other. It changes the first one's opening."""
         opening = parts[0].opening
         entries = []
         for books in parts:

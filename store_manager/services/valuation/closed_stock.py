@@ -8,14 +8,17 @@ from typing import TYPE_CHECKING
 from store_manager.dao import valuations as valuation_rows
 from store_manager.models.month_closings import next_month
 from store_manager.models.valuations import ClosedStock
-from store_manager.services.valuation import packing
-from store_manager.services.valuation.rules import Costs
+from store_manager.services.valuation import packing, rules, valuations
+from store_manager.services.valuation.rules import Closed, Costs
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from uuid import UUID
 
     from store_manager.models.month_closings import MonthClosing
+    from store_manager.models.valuations import Valuation
+    from store_manager.services.valuation.bases import Basis
+    from store_manager.services.valuation.rules import Totals
     from store_manager.services.valuation.valuations import Valued
 
 
@@ -48,10 +51,39 @@ def list_rows(valued: Valued, closing_id: UUID, former: MonthClosing | None, mon
         first = end
 
 
-def store(valued: Valued, closing_id: UUID, former: MonthClosing | None, month: date) -> date:
-    """Store the rows of `list_rows`, and return the earliest month among them, or else this one."""
-    earliest = month
-    for row in list_rows(valued, closing_id, former, month):
-        valuation_rows.insert_closed(row)
-        earliest = min(earliest, row.month)
-    return earliest
+def store(product_ids: list[UUID], basis: Basis, closing: MonthClosing, former: MonthClosing | None) -> date | None:
+    """Store the rows of `list_rows` for some products, and return the earliest month among them, or else the last one.
+
+    Return None if the `former` closing is no longer the newest. The valuations that it keeps already follow the new
+    closing, so that no report has to make them again. If the closing fails, they are merely outdated.
+    """
+    rows: list[ClosedStock] = []
+
+    def close(valued: Valued) -> Valuation:
+        if not _follows(valued, former):
+            return valued.row
+        own = list(list_rows(valued, closing.closing_id, former, closing.month))
+        rows.extend(own)
+        return _carry_forward(valued, closing, own)
+
+    if not all(_follows(valued, former) for valued in valuations.refresh(product_ids, basis, close)):
+        return None
+    valuation_rows.insert_closed(rows)
+    return min((row.month for row in rows), default=closing.month)
+
+
+def _follows(valued: Valued, closing: MonthClosing | None) -> bool:
+    return bool(valued.row.closing_id == (closing.closing_id if closing else None))
+
+
+def _carry_forward(valued: Valued, closing: MonthClosing, rows: list[ClosedStock]) -> Valuation:
+    """Return the valuation whose books begin after a closing with these rows."""
+    totals = read_totals(rows)
+    costs, entries = rules.value(valued.facts, Closed(closing.last_day, totals))
+    books = packing.pack_books(totals, entries, has_cost=costs.first is not None)
+    return valued.row.replace(closing_id=closing.closing_id, books=books)
+
+
+def read_totals(rows: list[ClosedStock]) -> Totals:
+    """Return the running totals at the end of a product's rows of one closing."""
+    return packing.unpack_totals(rows[-1].totals or "[]") if rows else {}

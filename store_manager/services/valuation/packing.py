@@ -90,3 +90,37 @@ def unpack_books(text: str, locations: Container[str]) -> dict[str, Books]:
             ]
             found[location] = Books(has_cost, opening, entries)
     return found
+
+
+class BookSums:
+    """Adds up the packed books of many products: by location, and by whether they have a cost."""
+
+    def __init__(self) -> None:
+        self._openings = defaultdict[tuple[str, bool], list[list[int]]](lambda: [[0, 0], [0, 0], [0, 0]])
+        self._entries = defaultdict[tuple[str, bool], dict[tuple[int, int, str, int], list[int]]](dict)
+
+    def add(self, text: str) -> None:
+        """Add the books of `pack_books`."""
+        has_cost, by_location = json.loads(text)
+        for location, (opening, packed) in by_location.items():
+            for total, (units, cents) in zip(self._openings[location, has_cost], opening, strict=True):
+                total[0] += units
+                total[1] += cents
+            entries = self._entries[location, has_cost]
+            for day, is_transit, figure, units, cents, is_correction in packed:
+                total = entries.setdefault((day, is_transit, figure, is_correction), [0, 0])
+                total[0] += units
+                total[1] += cents
+
+    def list_books(self) -> list[tuple[str, Books]]:
+        """Return the sums, each with its location."""
+        found = []
+        for (location, has_cost), opening in sorted(self._openings.items()):
+            places = Place(location), Place(location, is_transit=True)
+            sums = sorted(self._entries[location, has_cost].items())
+            entries = [
+                Entry(date.fromordinal(day), places[is_transit], _FIGURES[figure], units, cents, bool(is_correction))
+                for (day, is_transit, figure, is_correction), (units, cents) in sums
+            ]
+            found.append((location, Books(has_cost, opening, entries)))
+        return found

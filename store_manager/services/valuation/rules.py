@@ -50,6 +50,8 @@ class Figure(StrEnum):
 RECOUNTS = (Figure.MISSING, Figure.CORRECTED)
 """A move of these may have either sign. The units that a day finds offset those that it misses or loses."""
 
+LOSSES = (Figure.DAMAGED, Figure.LOST, *RECOUNTS)
+
 _NO_CENTS = dict.fromkeys(Figure, 0)
 
 

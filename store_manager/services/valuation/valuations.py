@@ -13,6 +13,7 @@ import time
 from contextlib import suppress
 from datetime import date, timedelta
 from functools import partial
+from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
@@ -20,6 +21,7 @@ from store_manager.dao import chunks
 from store_manager.dao import former_costs as former_cost_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import products as product_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stock_heads as stock_head_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import valuations as valuation_rows
@@ -27,7 +29,7 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ResourceState
 from store_manager.models.products import Product
-from store_manager.models.stocks import stock_id_of
+from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.models.valuations import PRODUCT_SOURCE, Valuation
 from store_manager.services.indexes.sales_sums import SAFE_LEVELS
 from store_manager.services.requests import long_reports, outcomes
@@ -41,7 +43,7 @@ from store_manager.services.valuation.rules import Closed
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator, Sequence
+    from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
     from datetime import datetime
     from uuid import UUID
 
@@ -49,11 +51,26 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Stock
     from store_manager.services.valuation.rules import Costs, Facts, Totals
 
-PRODUCTS_AT_ONCE = 25
+PRODUCTS_AT_ONCE = 50
 THREADS = 4
 
 IN_FLIGHT = timedelta(minutes=5)
 """How long after its time a sale may still reach its stock, by a slow request or a clock that is behind."""
+
+
+class Lookup:
+    """Reads the valuations of any products, and the versions of their stocks, by their keys."""
+
+    def find_rows(self, product_ids: Collection[UUID], column: str | None) -> dict[UUID, Valuation]:
+        """Return the stored valuations, with this packed column."""
+        return valuation_rows.find_many(product_ids, column)
+
+    def find_versions(self, product_ids: Collection[UUID], locations: Sequence[str]) -> Mapping[StockPlace, int]:
+        """Return at least the versions of the stocks that these products have at these locations."""
+        return {stock.place: stock.version for some in read_stocks(product_ids, locations).values() for stock in some}
+
+
+BY_KEY = Lookup()
 
 
 def find_costs(product_ids: Collection[UUID], basis: Basis) -> dict[UUID, Costs]:
@@ -68,30 +85,47 @@ def find_ledger(product_id: UUID, basis: Basis) -> Ledger:
 
 def find(product_ids: Collection[UUID], basis: Basis, column: str | None = None) -> dict[UUID, Valuation]:
     """Return valuations with the right costs, and with this packed column. Raises `ReportNotReady`."""
-    rows = _find_unchanged(product_ids, basis, column)
+    rows = _find_unchanged(product_ids, basis, column, BY_KEY)
     return rows | _refresh_in_time(tuple(key for key in product_ids if key not in rows), basis)
 
 
+def scan_present_costs(basis: Basis) -> dict[UUID, int | None]:
+    """Return the present cost of each product whose valuation is right without a look at its sources."""
+    costs: dict[UUID, int | None] = {}
+    for page in scanned_rows.scan_table(Valuation, valuation_rows.STATE, size=valuation_rows.ROWS_PER_PAGE):
+        costs |= {row.product_id: row.cost for row in page.items if row.trusts_changes and is_unchanged(row, basis)}
+        long_reports.advance()
+    return costs
+
+
 def find_books(
-    product_ids: Collection[UUID], locations: Sequence[str], until: datetime, basis: Basis, closing: MonthClosing | None
+    product_ids: Collection[UUID],
+    locations: Sequence[str],
+    until: datetime,
+    basis: Basis,
+    closing: MonthClosing | None,
+    lookup: Lookup,
 ) -> dict[UUID, Valuation]:
     """Return valuations whose books follow a closing, and are right at these locations until a moment (naive UTC).
 
     Those that it has to make follow the newest closing. Raises `ReportNotReady`.
     """
     closing_id = closing.closing_id if closing else None
-    rows = {k: row for k, row in _find_unchanged(product_ids, basis, "books").items() if row.closing_id == closing_id}
-    _drop_moved(rows, [key for key, row in rows.items() if row.read_at - IN_FLIGHT < until], locations)
+    unchanged = _find_unchanged(product_ids, basis, "books", lookup)
+    rows = {key: row for key, row in unchanged.items() if row.closing_id == closing_id}
+    _drop_moved(rows, [key for key, row in rows.items() if row.read_at - IN_FLIGHT < until], locations, lookup)
     return rows | _refresh_in_time(tuple(key for key in product_ids if key not in rows), basis)
 
 
-def _find_unchanged(product_ids: Collection[UUID], basis: Basis, column: str | None) -> dict[UUID, Valuation]:
-    rows = {key: row for key, row in valuation_rows.find_many(product_ids, column).items() if is_unchanged(row, basis)}
+def _find_unchanged(
+    product_ids: Collection[UUID], basis: Basis, column: str | None, lookup: Lookup
+) -> dict[UUID, Valuation]:
+    rows = {key: row for key, row in lookup.find_rows(product_ids, column).items() if is_unchanged(row, basis)}
     if untrusted := [key for key, row in rows.items() if not row.trusts_changes]:
         for key, product in product_rows.find_many(untrusted).items():
             if product.version != rows[key].versions[PRODUCT_SOURCE]:
                 del rows[key]
-        _drop_moved(rows, [key for key in untrusted if key in rows], basis.locations)
+        _drop_moved(rows, [key for key in untrusted if key in rows], basis.locations, lookup)
     return rows
 
 
@@ -101,10 +135,12 @@ def is_unchanged(row: Valuation, basis: Basis) -> bool:
     return has_read_all and bool(row.basis == basis.describe(row.versions))
 
 
-def _drop_moved(rows: dict[UUID, Valuation], product_ids: list[UUID], locations: Sequence[str]) -> None:
+def _drop_moved(rows: dict[UUID, Valuation], product_ids: list[UUID], locations: Sequence[str], lookup: Lookup) -> None:
     """Remove those of these products that have moved at one of the locations since they were valued."""
-    for product_id, stocks in read_stocks(product_ids, locations).items():
-        if any(stock.version != rows[product_id].versions.get(stock.place.location) for stock in stocks):
+    versions = lookup.find_versions(product_ids, locations)
+    for product_id in product_ids:
+        read = rows[product_id].versions
+        if any(versions.get(StockPlace(product_id, code)) not in (None, read.get(code)) for code in locations):
             del rows[product_id]
 
 
@@ -134,22 +170,27 @@ class Valued(NamedTuple):
     result: rules.Result
 
 
-def refresh(product_ids: Iterable[UUID], basis: Basis) -> Iterator[Valued]:
-    """Value these products with all that their sources have now, and keep the result."""
+def refresh(
+    product_ids: Iterable[UUID], basis: Basis, to_keep: Callable[[Valued], Valuation] = attrgetter("row")
+) -> Iterator[Valued]:
+    """Value these products with all that their sources have now, and keep the row that `to_keep` makes of each."""
     for some in chunks.split(product_ids, PRODUCTS_AT_ONCE):
         valued: list[Valued] = []
         sources = Sources(some, basis, next(reversed(closing_rows.list_valid()), None))
-        parallel.run_each(partial(_value_and_keep, sources, valued), some, at_once=THREADS, pool="valuations")
+        parallel.run_each(partial(_value_and_keep, sources, to_keep, valued), some, at_once=THREADS, pool="valuations")
         yield from valued
         long_reports.advance()
 
 
-def _value_and_keep(sources: Sources, valued: list[Valued], product_id: UUID) -> None:
+def _value_and_keep(
+    sources: Sources, to_keep: Callable[[Valued], Valuation], valued: list[Valued], product_id: UUID
+) -> None:
     one = sources.value(product_id, sources.find_ledger(product_id))
     valued.append(one)
+    row = to_keep(one)
     if context.current().read_level in SAFE_LEVELS:
         with suppress(DatabaseUnavailable, OutcomeUnknown), outcomes.preparing():  # the next caller makes it again
-            valuation_rows.store(one.row)
+            valuation_rows.store(row)
 
 
 class Sources:

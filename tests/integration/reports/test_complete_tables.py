@@ -2,9 +2,7 @@
 
 from dataclasses import replace
 from datetime import datetime
-from decimal import Decimal
-from itertools import chain, repeat
-from types import SimpleNamespace
+from itertools import chain
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -13,7 +11,6 @@ from store_manager.app import create_app
 from store_manager.http import csv
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
-from store_manager.services.reports import stock_scans, stock_value
 from tests.support.effect_operations import OPERATIONS, prepare
 from tests.support.effects import CASES
 from tests.support.effects.shop import Shop
@@ -43,24 +40,6 @@ def test_every_table_that_is_cut_links_to_its_next_row(shop, monkeypatch, operat
     found = rows_of(first) + rows_of(second)
     assert found
     assert found == expected[: len(found)]
-
-
-def test_a_stock_value_that_runs_out_of_time_says_so_and_links_to_the_rest(shop, monkeypatch):
-    shop.product(3, cost=2, category=f"{shop.word}-older")
-    shop.product(5, cost=2, category=f"{shop.word}-newer")
-    seconds_left = chain([10], repeat(0))
-    with monkeypatch.context() as hurried:
-        hurried.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
-        hurried.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 0)
-        hurried.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds_left)))
-        first = shop.client.get("/stocks/reports/value")
-    assert (first.json["complete"], len(first.json["categories"]) <= 1) == (False, True)
-    rest = shop.send("GET", f"/stocks/reports/value?cursor={first.json['next']}")
-    lines = first.json["categories"] + rest["categories"]
-    own = {line["category"]: line["at_cost"] for line in lines if shop.word in (line["category"] or "")}
-    assert own == {f"{shop.word}-older": "6.00", f"{shop.word}-newer": "10.00"}
-    whole = shop.send("GET", "/stocks/reports/value")["total_at_cost"]
-    assert Decimal(first.json["total_at_cost"]) + Decimal(rest["total_at_cost"]) == Decimal(whole)
 
 
 def test_a_ranking_as_a_table_has_all_entries_unless_a_limit_is_given(shop):

@@ -4,7 +4,6 @@ import threading
 from datetime import UTC
 from decimal import Decimal
 from itertools import count
-from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -17,7 +16,7 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, ReportNotReady
-from store_manager.services.reports import stock_journal, stock_scans, stock_value
+from store_manager.services.reports import stock_journal, stock_scans, whole_stock
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import long_reports, throttling
 from store_manager.services.valuation import ledgers
@@ -31,17 +30,11 @@ from tests.support.shop.stock_api import Stockroom
 pytestmark = pytest.mark.usefixtures("database")
 
 
-@pytest.mark.parametrize(
-    ("report", "amount"), [("roll-forward?", "closing"), ("value?at={at}&", "total_at_cost")], ids=["roll", "value"]
-)
-def test_a_report_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch, report, amount):
-    monkeypatch.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 0)
-    api = Stockroom(app)
-    items = [new_item(on_hand=5, cost=Decimal(2)) for _ in range(4)]
-    url = "/stocks/reports/" + report.format(at=api.call("GET", "/stocks/reports/inventory")["at"])
-    for item in items:
-        api.sell(one(item))
-    whole, keep_reported, reads = api.call("GET", url)[amount], stock_scans.keep_reported, count(1)
+def test_a_list_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch):
+    api, url = Stockroom(app), "/stocks/reports/roll-forward/stocks?limit=100&"
+    for _ in range(4):
+        api.sell(one(new_item(on_hand=5, cost=Decimal(2))))
+    whole, keep_reported, reads = api.call("GET", url)["stocks"], stock_scans.keep_reported, count(1)
     rest_s = [10]
 
     def read(cursor):
@@ -64,7 +57,21 @@ def test_a_report_whose_time_ends_goes_on_with_the_next_page(app, monkeypatch, r
         pages.append(read(pages[-1]["next"]))
     progress = [page["progress"] for page in pages]
     assert (len(pages) > 1, progress[-1], sorted(progress)) == (True, 100, progress)
-    assert sum(Decimal(page[amount]) for page in pages) == Decimal(whole)
+    assert [line for page in pages for line in page["stocks"]] == whole
+
+
+def test_the_roll_forward_goes_on_after_its_request(app, monkeypatch):
+    api, url = Stockroom(app), "/stocks/reports/roll-forward"
+    new_item(on_hand=5, cost=Decimal(2))
+    whole, may_go_on, keep_reported = api.call("GET", url), threading.Event(), stock_scans.keep_reported
+    monkeypatch.setattr(stock_scans, "keep_reported", lambda found: may_go_on.wait(60) and keep_reported(found))
+    with monkeypatch.context() as hurried:
+        hurried.setattr(long_reports, "wait", Mock())
+        first = api.call("GET", url)
+    may_go_on.set()
+    assert pick(first, "closing complete") == ("0.00", False)
+    assert api.call("GET", f"{url}?cursor={first['next']}") == whole
+    assert Decimal(whole["closing"]) >= 10
 
 
 def test_the_sums_of_all_stocks_read_no_product_twice(app, database, monkeypatch, travel, today):
@@ -75,10 +82,9 @@ def test_the_sums_of_all_stocks_read_no_product_twice(app, database, monkeypatch
     travel.by(days=2)
     urls = {"closing": f"roll-forward?from={today}&to={today}", "total_at_cost": f"value?day={today}"}
     api.call("GET", f"/stocks/reports/{urls['closing']}")  # a valuation reads its product
-    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
+    monkeypatch.setattr(whole_stock, "PRODUCTS_AT_ONCE", 2)
     asked = []
     monkeypatch.setattr(product_rows, "find_many", lambda ids: asked.extend(ids) or {})
-    monkeypatch.setattr(product_rows, "find_prices", lambda ids: asked.extend(ids) or [])
     assert [api.call("GET", f"/stocks/reports/{url}")[amount] for amount, url in urls.items()] == ["50.00"] * 2
     assert asked == []
 
@@ -88,21 +94,6 @@ def read_pages(api, url):
     while pages[-1]["next"]:
         pages.append(api.call("GET", f"{url}&cursor={pages[-1]['next']}"))
     return pages
-
-
-@pytest.mark.usefixtures("chain")
-def test_a_product_of_two_shops_counts_once_in_the_pages_of_the_value(app, monkeypatch, travel):
-    api, category = Stockroom(app), shops.new_key()
-    for _ in range(3):
-        api.adjust(new_item(on_hand=5, cost=Decimal(2), category=category), 1, "north")
-    seconds = (10**-number for number in count())
-    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
-    monkeypatch.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds)))
-    at = api.call("GET", "/stocks/reports/inventory")["at"]
-    travel.by(minutes=5)  # only a past moment is read in pages
-    pages = read_pages(api, f"/stocks/reports/value?location=all&at={at}")
-    own = [line for page in pages for line in page["categories"] if line["category"] == category]
-    assert [(line["products"], line["at_cost"]) for line in own] == [(1, "12.00")] * 3
 
 
 @pytest.mark.usefixtures("chain")
@@ -128,7 +119,7 @@ def test_the_value_of_a_chain_goes_on_after_its_request_and_keeps_its_moment(app
     rest = api.call("GET", f"{url}&cursor={first['next']}")
     [own] = (line for line in rest["categories"] if line["category"] == category)
     assert (own["products"], own["at_cost"], own["in_transit"]) == (3, "34.00", "2.00")
-    assert api.call("GET", f"{url}&at={at}") == rest, "the pages of a past moment show the same"
+    assert api.call("GET", f"{url}&at={at}") == rest, "a past moment shows the same"
     assert api.call("GET", f"{url}&cursor={first['next']}") == rest, "another process begins again"
     of_one = f"/stocks/reports/value?product_id={items[0]['product_id']}&cursor={first['next']}"
     assert app.test_client().get(of_one).status_code in (400, 422)
@@ -136,15 +127,15 @@ def test_the_value_of_a_chain_goes_on_after_its_request_and_keeps_its_moment(app
 
 @pytest.mark.usefixtures("chain")
 @pytest.mark.parametrize("location", ["main", "north"])
-def test_a_scan_gives_one_location_the_value_of_its_pages(app, monkeypatch, location):
+def test_a_scan_gives_one_location_the_value_of_its_keys(app, monkeypatch, location):
     api, url = Stockroom(app), f"/stocks/reports/value?location={location}"
     sent, sold_out = (new_item(on_hand=5, cost=Decimal(2), category=shops.new_key()) for _ in range(2))
     api.adjust(sent, 1, "north")
     transfer(api, one(sent, quantity=5)).sent()
     api.sell(one(sold_out, quantity=5))
-    monkeypatch.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 100)
+    monkeypatch.setattr(whole_stock, "MAX_SCANNED_LOCATIONS", 100)
     scanned = api.call("GET", url)
-    monkeypatch.setattr(stock_value, "MAX_SCANNED_LOCATIONS", 0)
+    monkeypatch.setattr(whole_stock, "MAX_SCANNED_LOCATIONS", 0)
     assert api.call("GET", url) == scanned
     assert Decimal(scanned["total_at_cost"]) > 0
 
@@ -211,7 +202,6 @@ def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch, tr
     days, may_go_on = DayRange(*[clocks.now().date()] * 2, UTC), threading.Event()
     keep_reported = stock_scans.keep_reported
     whole = stock_journal.sum_debits(days)
-    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
     monkeypatch.setattr(stock_scans, "keep_reported", lambda found: may_go_on.wait(60) and keep_reported(found))
     with pytest.raises(ReportNotReady), context.deadline(0.02):
         stock_journal.sum_debits(days)

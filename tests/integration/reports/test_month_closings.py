@@ -18,7 +18,7 @@ from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit.findings import GracePeriod, Severity
 from store_manager.maintenance.audit.month_closings import ClosedMoneyCheck
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
-from store_manager.models import ClosedMoney, ClosedStock
+from store_manager.models import ClosedMoney, ClosedStock, ClosedStockSum
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.money import bookings, journal
 from store_manager.services.orders import imported_sales
@@ -27,7 +27,7 @@ from store_manager.services.reports import month_closings, revenue_steps
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import restores
 from store_manager.services.upkeep import automatic_closings
-from store_manager.services.valuation import closed_stock
+from store_manager.services.valuation import closed_stock, valuations
 from tests.support.database import keyspaces
 from tests.support.hledger import hledger
 from tests.support.plugins.times import at
@@ -276,7 +276,7 @@ def test_a_reopened_month_takes_the_present_time_zone(api):
 
 
 def list_stored_closing_ids():
-    return {row.closing_id for model in (ClosedMoney, ClosedStock) for row in model.objects.all()}
+    return {row.closing_id for model in (ClosedMoney, ClosedStock, ClosedStockSum) for row in model.objects.all()}
 
 
 def test_a_closing_that_fails_again_and_again_leaves_no_rows(api, travel, monkeypatch):
@@ -292,6 +292,7 @@ def test_a_closing_that_fails_again_and_again_leaves_no_rows(api, travel, monkey
     with at(datetime.fromisoformat("2019-12-11T12:00")):
         api.adjust(item(new_goods(), 1), 1)
     go_to(travel, "02-01")
+    monkeypatch.setattr(valuations, "PRODUCTS_AT_ONCE", 1)
     monkeypatch.setattr(closed_stock, "store", fail_at_the_second_product)
     for _ in range(2):
         stored.clear()

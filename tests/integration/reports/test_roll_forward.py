@@ -10,7 +10,7 @@ import pytest
 from store_manager.app import create_app
 from store_manager.dao import stocks as stock_rows
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.reports import accounting, stock_scans
+from store_manager.services.reports import accounting, stock_scans, whole_stock
 from tests.support.hledger import hledger
 from tests.support.plugins.times import at
 from tests.support.shop.locations import chain_of_shops
@@ -157,7 +157,7 @@ def test_units_without_a_value_stand_beside_the_amounts_until_their_product_has_
 
 @pytest.mark.usefixtures("lamp")
 def test_hledger_balances_a_month_of_a_chain_and_its_inventory_is_the_stores(api, monkeypatch):
-    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
+    monkeypatch.setattr(whole_stock, "PRODUCTS_AT_ONCE", 1)
     url = "/journal/export?layout=hledger&from=2019-05-01&to=2019-06-30"
     assert "inventory" not in api.request("GET", f"{url}&location=all").text
     for per in ("day", "document"):

@@ -11,7 +11,7 @@ import pytest
 from store_manager import clocks
 from store_manager.services.purchasing import transfers
 from store_manager.services.purchasing.steps import Item
-from store_manager.services.reports import stock_scans
+from store_manager.services.reports import whole_stock
 from tests.support.shop import shops
 from tests.support.shop.purchasing import transfer
 from tests.support.shop.sale_items import new_item, one, pick
@@ -144,7 +144,7 @@ def test_the_loss_of_a_transfer_counts_at_its_source_until_the_goods_turn_up(api
 
 @pytest.mark.usefixtures("chain")
 def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch):
-    category, read_lines = shops.new_key(), stock_scans.read_lines
+    category, walk_stocks = shops.new_key(), whole_stock.walk_stocks
     item = new_item(on_hand=None, category=category)
     api.adjust(item, 5, unit_cost="2.00")
     transfer = api.call("POST", "/transfers", **{"from": "main", "to": "north"}, items=[one(item, quantity=3)])
@@ -154,9 +154,9 @@ def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch
         monkeypatch.undo()
         note_moment()
         transfers.receive(UUID(transfer["transfer_id"]), [Item(UUID(item["product_id"]), 3)])
-        return read_lines(*scope, **options)
+        return walk_stocks(*scope, **options)
 
-    monkeypatch.setattr(stock_scans, "read_lines", arrive_first)
+    monkeypatch.setattr(whole_stock, "walk_stocks", arrive_first)
     sums = api.call("GET", "/stocks/reports/value?location=all")["categories"]
     assert [pick(line, "at_cost in_transit") for line in sums if line["category"] == category] == [("4.00", "6.00")]
 

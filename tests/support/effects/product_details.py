@@ -116,7 +116,7 @@ def stock_value(shop):
     shop.product(1, cost=2)
     shop.product(3, cost=2)
     cursor = shop.send("GET", "/stocks/reports/inventory?limit=1")["next"]
-    return Call("/stocks/reports/value", vary={"?cursor": cursor})
+    return Call("/stocks/reports/value", vary={"?cursor": Refused(cursor, "REQUEST_INVALID")})
 
 
 @case("batch_history")

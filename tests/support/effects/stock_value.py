@@ -95,7 +95,7 @@ def inventory(shop):
     soon = f"{clocks.system_time() + timedelta(minutes=1):%FT%TZ}"
     call = shop.pages(f"{url}&at={soon}", NORTH | {"?product_id": shop.product(), "?at": f"{LONG_AGO}T00:00Z"})
     call.only = ("stocks",)
-    return [call, Call(url, vary={"?day": LONG_AGO}, only=("stocks",))]
+    return [call, Call(url, vary={"?day": LONG_AGO, "?top": 1}, only=("stocks",))]
 
 
 @case("report_write_offs")
@@ -103,7 +103,7 @@ def write_offs(shop):
     url = f"/stocks/reports/write-offs?location=all&product_id={stocked_twice(shop)}&from={day(-3)}&to={day(3)}"
     call = shop.pages(url, NORTH | {"?product_id": shop.product(), "?from": day(3), "?to": day(-3)})
     call.only = ("write_offs",)
-    return call
+    return [call, Call(url, vary={"?top": 1}, only=("write_offs",))]
 
 
 @case("report_unsold")
@@ -111,7 +111,10 @@ def unsold(shop):
     with patch.object(clocks, "now", return_value=clocks.now() - timedelta(days=100)):
         stocked_twice(shop)
         stocked_twice(shop)
-    return shop.pages("/stocks/reports/unsold", NORTH | {"?days": 200})
+    return [
+        shop.pages("/stocks/reports/unsold", NORTH | {"?days": 200}),
+        Call("/stocks/reports/unsold", vary={"?top": 1}),
+    ]
 
 
 def period_of(product_id):
@@ -126,7 +129,7 @@ def other_periods(shop):
 @case("report_roll_forward")
 def roll_forward(shop):
     url = f"/stocks/reports/roll-forward?{period_of(stocked_twice(shop))}"
-    cursor = shop.send("GET", url.replace("?", "/stocks?limit=1&"))["next"]
+    cursor = Refused(shop.send("GET", url.replace("?", "/stocks?limit=1&"))["next"], "REQUEST_INVALID")
     return Call(url, vary=NORTH | other_periods(shop) | {"?cursor": cursor}, only=("opening", "losses", "closing"))
 
 
@@ -135,7 +138,7 @@ def roll_forward_stocks(shop):
     url = f"/stocks/reports/roll-forward/stocks?{period_of(stocked_twice(shop))}"
     call = shop.pages(url, NORTH | other_periods(shop) | {"?figure": "cost_of_sales"})
     call.only = ("stocks",)
-    return call
+    return [call, Call(url, vary={"?top": 1}, only=("stocks",))]
 
 
 @case("report_roll_forward_movements")

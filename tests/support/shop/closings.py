@@ -5,7 +5,7 @@ from contextlib import contextmanager
 import pytest
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.models import ClosedMoney, ClosedStock, MonthClosing
+from store_manager.models import ClosedMoney, ClosedStock, ClosedStockSum, MonthClosing
 from tests.support.database import keyspaces
 
 
@@ -15,7 +15,7 @@ def closings_removed(database):
     try:
         yield
     finally:
-        tables = [model.__table_name__ for model in (MonthClosing, ClosedStock, ClosedMoney)]
+        tables = [model.__table_name__ for model in (MonthClosing, ClosedStock, ClosedStockSum, ClosedMoney)]
         keyspaces.truncate(database, get_session().keyspace, tables)
 
 

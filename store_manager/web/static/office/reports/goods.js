@@ -2,6 +2,7 @@
 
 import { call } from "../../ui/api.js";
 import { money, number } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
 import { currentLocation, locationName } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -10,14 +11,12 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
 import { ALL } from "../scope.js";
+import { outlined } from "./cards.js";
 import { keyFigures } from "./figures.js";
-import { readPages, useLongLoad } from "./long-load.js";
-import { cutNote, earlierQuery, emptyPeriod, footnote, MAX_ROWS, total, totalFigure } from "./parts.js";
+import { cutNote, emptyPeriod, footnote, MAX_ROWS, useCompared } from "./parts.js";
 import { contrastWith } from "./periods.js";
-import { provisionalNotice } from "./provisional.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { OnPage } from "./long-load.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
 /** @typedef {Schema<"Holding"> | Schema<"WriteOff"> | Schema<"UnsoldStock">} Line */
 
@@ -27,27 +26,8 @@ export const PAGE_SIZE = 100;
 export const TIMEOUT_MS = 60000;
 const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit", "lost_incoming"]);
 
-/** The highest value comes first. @param {Line} one @param {Line} other */
-const byValue = (one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name);
-
-/**
- * Return a function that reads all pages of a report, and returns its lines with the highest value first.
- * @template {Line} Row
- * @param {(cursor: string | null) => Promise<{ rows: Row[], next: string | null, progress: number | null }>} readPage
- */
-const readAll = (readPage) => async (/** @type {OnPage} */ onPage) => {
-  const all = (await readPages(onPage, readPage)).flatMap((page) => page.rows);
-  return all.sort(byValue);
-};
-
 /** @param {number} units @param {Line} line */
 const unitsOf = (units, line) => showUnits(units, /** @type {import("../goods/units.js").Measured} */ (line));
-
-/** @template Row @param {Row[]} rows @param {(row: Row) => string | null} amountOf */
-const knownTotal = (rows, amountOf) => total(rows, (row) => amountOf(row) ?? "0");
-
-/** @param {Line[]} rows */
-const countProducts = (rows) => new Set(rows.map((row) => row.product_id)).size;
 
 /**
  * Return a stock's name above its SKU, and above its location in a report on the whole chain.
@@ -64,10 +44,11 @@ export const stockName = ({ sku, location }, scope, name) =>
 
 /**
  * @template {Line} Row
- * @param {string} label @param {Row[]} rows @param {string | undefined} scope
+ * @param {string} label @param {Row[]} rows Those with the highest value.
+ * @param {{ stocks: number, without_cost: number, value?: string | null }} totals @param {string | undefined} scope
  * @param {(import("../../ui/table.js").Column<Row> | false)[]} details The columns before the value.
  */
-function drawLines(label, rows, scope, details) {
+function drawLines(label, rows, totals, scope, details) {
   /** @param {Line} row */
   const nameOf = ({ product_id, name, location }) =>
     location === currentLocation() ? h("a", { href: href("stock", product_id) }, name) : name;
@@ -76,37 +57,33 @@ function drawLines(label, rows, scope, details) {
   return [
     table({
       label,
-      rows: rows.slice(0, MAX_ROWS),
+      rows,
       columns: [
         { title: t("product"), cell: (row) => stockName(row, scope, nameOf(row)) },
         ...details,
         { title: t("at_cost"), isNumber: true, cell: valueCell },
       ],
     }),
-    rows.length > MAX_ROWS && cutNote(MAX_ROWS),
-    rows.some((row) => row.value === null) && footnote(t("value_unknown")),
+    totals.stocks > rows.length && cutNote(rows.length),
+    (totals.without_cost > 0 || totals.value === null) && footnote(t("value_unknown")),
   ];
 }
 
 /** @param {ReportProps} props */
 export function Inventory({ moment }) {
-  /** @param {string | null} cursor */
-  async function readPage(cursor) {
-    const query = { ...moment, cursor, limit: PAGE_SIZE };
-    const { stocks, next, progress } = await call("GET", "/stocks/reports/inventory", { query, timeoutMs: TIMEOUT_MS });
-    return { rows: stocks, next, progress };
-  }
-  return useLongLoad(readAll(readPage), (rows) => {
-    const hasTransit = rows.some((row) => row.in_transit);
-    return rows.length === 0
+  const query = { ...moment, top: MAX_ROWS };
+  const load = useLoad(() => call("GET", "/stocks/reports/inventory", { query, timeoutMs: TIMEOUT_MS }), []);
+  return outlined(load, ({ stocks: rows, totals }) => {
+    const hasTransit = Number(totals?.in_transit_value) > 0 || rows.some((row) => row.in_transit);
+    return !totals?.stocks
       ? h(Empty, { title: t("no_stock") })
       : [
           keyFigures([
-            { name: "at_cost", value: knownTotal(rows, (row) => row.value) },
-            hasTransit && { name: "in_transit", value: knownTotal(rows, (row) => row.in_transit_value) },
-            { name: "products", value: countProducts(rows), write: number },
+            { name: "at_cost", value: totals.value },
+            hasTransit && { name: "in_transit", value: totals.in_transit_value },
+            { name: "products", value: totals.products, write: number },
           ]),
-          drawLines(t("report_inventory"), rows, moment.location, [
+          drawLines(t("report_inventory"), rows, totals, moment.location, [
             { title: t("on_hand"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
             hasTransit && {
               title: t("in_transit"),
@@ -119,39 +96,27 @@ export function Inventory({ moment }) {
   });
 }
 
-/** @param {Days} days @param {OnPage} onPage */
-async function readWriteOffs(days, onPage) {
-  const pages = await readPages(onPage, (cursor) =>
-    call("GET", "/stocks/reports/write-offs", { query: { ...days, cursor, limit: PAGE_SIZE }, timeoutMs: TIMEOUT_MS }),
-  );
-  return { pages, rows: pages.flatMap((page) => page.write_offs).sort(byValue) };
-}
-
 /** @param {ReportProps} props */
 export function WriteOffs(props) {
-  const earlier = earlierQuery(props);
-  /** @param {OnPage} onPage */
-  async function read(onPage) {
-    const { pages, rows } = await readWriteOffs(props.days, onPage);
-    const before = earlier && rows.length > 0 ? await readWriteOffs(earlier, onPage) : undefined;
-    return { pages, rows, before: before?.rows };
+  /** Of the earlier period, only the totals are shown. @param {Days} days */
+  function read(days) {
+    const query = { ...days, top: days === props.days ? MAX_ROWS : 1 };
+    return call("GET", "/stocks/reports/write-offs", { query, timeoutMs: TIMEOUT_MS });
   }
-  return useLongLoad(read, ({ pages, rows, before }) => {
-    if (rows.length === 0) {
-      return [provisionalNotice(pages), emptyPeriod()];
+  return useCompared(props, read, ({ write_offs: rows, totals }, before) => {
+    if (!totals?.stocks) {
+      return emptyPeriod();
     }
-    const causes = CAUSES.filter((cause) => rows.some((row) => row[cause]));
-    const figures = [
-      totalFigure("all_losses", rows, before, (row) => row.value ?? "0"),
-      ...causes.map((cause) => totalFigure(cause, rows, before, (row) => row[`${cause}_value`] ?? "0")),
-    ];
+    const causes = CAUSES.filter((cause) => Number(totals[`${cause}_value`]) || rows.some((row) => row[cause]));
+    /** @param {string} name @param {"value" | `${(typeof CAUSES)[number]}_value`} amount */
+    const figure = (name, amount) => ({ name, value: totals[amount], before: before?.totals?.[amount] });
+    const figures = [figure("all_losses", "value"), ...causes.map((cause) => figure(cause, `${cause}_value`))];
     return [
-      provisionalNotice(pages),
       keyFigures(
-        figures.map((figure) => ({ ...figure, wish: "less" })),
+        figures.map((one) => ({ ...one, wish: "less" })),
         contrastWith(props.earlier),
       ),
-      drawLines(t("report_write-offs"), rows, props.days.location, [
+      drawLines(t("report_write-offs"), rows, totals, props.days.location, [
         ...causes.map((cause) => ({
           title: t(cause),
           isNumber: true,
@@ -166,26 +131,21 @@ export function WriteOffs(props) {
 
 /** @param {ReportProps} props */
 export function Unsold({ days: { location }, option, selection }) {
-  /** @param {string | null} cursor */
-  async function readPage(cursor) {
-    const query = { location, ...selection, days: Number(option), cursor, limit: PAGE_SIZE };
-    const { stocks, next, progress } = await call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS });
-    return { rows: stocks, next, progress };
-  }
-  return useLongLoad(readAll(readPage), (rows) => {
-    const count = countProducts(rows.filter((row) => row.value === null));
-    return rows.length === 0
+  const query = { location, ...selection, days: Number(option), top: MAX_ROWS };
+  const load = useLoad(() => call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS }), []);
+  return outlined(load, ({ stocks: rows, totals }) => {
+    return !totals?.stocks
       ? h(Empty, { title: t("no_unsold") })
       : [
           keyFigures([
             {
               name: "at_cost",
-              value: knownTotal(rows, (row) => row.value),
-              note: count > 0 && t("without_cost", { count }),
+              value: totals.value,
+              note: totals.without_cost > 0 && t("without_cost", { count: totals.without_cost }),
             },
-            { name: "products", value: countProducts(rows), write: number },
+            { name: "products", value: totals.products, write: number },
           ]),
-          drawLines(t("report_unsold"), rows, location, [
+          drawLines(t("report_unsold"), rows, totals, location, [
             rows.some((row) => row.retired) && {
               title: t("on_sale"),
               isWide: true,

@@ -24,6 +24,12 @@ export async function readPages(onPage, readPage) {
 }
 
 /**
+ * Return a report of sums. Until the store has them, it responds with its progress and a cursor.
+ * @template {Parameters<OnPage>[0]} Page @param {OnPage} onPage @param {(cursor: string | null) => Promise<Page>} readPage
+ */
+export const readSums = async (onPage, readPage) => (await readPages(onPage, readPage)).slice(-1)[0];
+
+/**
  * @template T
  * @param {(onPage: OnPage) => Promise<T>} read @param {(data: T) => ComponentChildren} show
  */

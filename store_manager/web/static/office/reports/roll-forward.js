@@ -4,7 +4,7 @@ import { call } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { date, dateTime, money, shopClock, timezoneOf } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
-import { usePages } from "../../ui/loading.js";
+import { useLoad, usePages } from "../../ui/loading.js";
 import { MAIN } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
@@ -14,15 +14,15 @@ import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
 import { nameReason } from "../stock/reasons.js";
+import { outlined } from "./cards.js";
 import { keyFigures } from "./figures.js";
 import { PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
-import { readPages, useLongLoad } from "./long-load.js";
-import { cutNote, footnote, lateNote, MAX_ROWS, rankedColumn, total } from "./parts.js";
+import { readSums, useLongLoad } from "./long-load.js";
+import { cutNote, footnote, lateNote, MAX_ROWS, rankedColumn } from "./parts.js";
 import { provisionalNotice } from "./provisional.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Measured } from "../goods/units.js" */
-/** @import { OnPage } from "./long-load.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
 /** @typedef {(typeof FIGURES)[number]} Figure */
 /** @typedef {Schema<"StockRollForward">} Line */
@@ -64,15 +64,15 @@ export function RollForward({ days }) {
   const readPage = (cursor) =>
     call("GET", "/stocks/reports/roll-forward", { query: { ...days, cursor }, timeoutMs: TIMEOUT_MS });
   return useLongLoad(
-    (onPage) => readPages(onPage, readPage),
-    (pages) => {
+    (onPage) => readSums(onPage, readPage),
+    (sums) => {
       const rows = FIGURES.map((figure) => ({
         figure,
-        value: total(pages, (page) => page[figure] ?? "0"),
-        unknown: pages.reduce((units, page) => units + unknownOf(page, figure), 0),
+        value: sums[figure] ?? "0",
+        unknown: unknownOf(sums, figure),
       })).filter((row) => row.figure !== "sold_ahead" || Number(row.value) !== 0);
       const hasUnknown = rows.some((row) => row.unknown);
-      const parts = PARTS.map((part) => ({ part, value: total(pages, (page) => page[part] ?? "0") }));
+      const parts = PARTS.map((part) => ({ part, value: sums[part] ?? "0" }));
       /** @param {(typeof rows)[number]} row */
       const opener = ({ figure, unknown }) =>
         h(
@@ -124,7 +124,7 @@ export function RollForward({ days }) {
         chosen && h(Stocks, { key: chosen, days, figure: chosen }),
       );
       return [
-        provisionalNotice(pages),
+        provisionalNotice([sums]),
         keyFigures(main.map(({ figure, value }) => ({ name: `figure_${figure}`, value }))),
         details,
       ];
@@ -138,18 +138,8 @@ function Stocks({ days, figure }) {
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
   // On a phone, the stocks stand below the figures.
   useLayoutEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), []);
-  /** @param {OnPage} onPage */
-  async function load(onPage) {
-    const pages = await readPages(onPage, (cursor) =>
-      call("GET", "/stocks/reports/roll-forward/stocks", {
-        query: { ...days, figure, cursor, limit: PAGE_SIZE },
-        timeoutMs: TIMEOUT_MS,
-      }),
-    );
-    /** @param {Line} one */
-    const sizeOf = (one) => Math.abs(Number(one[figure]));
-    return pages.flatMap((page) => page.stocks).sort((one, other) => sizeOf(other) - sizeOf(one));
-  }
+  const query = { ...days, figure, top: MAX_ROWS };
+  const load = useLoad(() => call("GET", "/stocks/reports/roll-forward/stocks", { query, timeoutMs: TIMEOUT_MS }), []);
   /** @param {Line} row */
   const nameCell = (row) =>
     stockName(
@@ -164,13 +154,13 @@ function Stocks({ days, figure }) {
     "section",
     { class: "card report-card", ref },
     h("h2", null, title),
-    useLongLoad(load, (rows) =>
+    outlined(load, ({ stocks: rows, totals }) =>
       rows.length === 0
         ? h(Empty, { title: t("empty") })
         : [
             table({
               label: title,
-              rows: rows.slice(0, MAX_ROWS),
+              rows,
               columns: [
                 { title: t("product"), cell: nameCell },
                 rows.some((row) => unknownOf(row, figure)) && {
@@ -182,7 +172,7 @@ function Stocks({ days, figure }) {
                 { title: t("at_cost"), isNumber: true, cell: (row) => money(row[figure] ?? "0") },
               ],
             }),
-            rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+            (totals?.stocks ?? 0) > rows.length && cutNote(MAX_ROWS),
           ],
     ),
     line && !isBalance(figure) && h(Movements, { days, figure, line, onClose: () => setLine(null) }),

@@ -7,7 +7,7 @@ import { session } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
-import { readPages, useLongLoad } from "./long-load.js";
+import { readSums, useLongLoad } from "./long-load.js";
 import { countColumn, moneyColumn, rankedColumn, total } from "./parts.js";
 
 /** @import { OnPage } from "./long-load.js" */
@@ -21,23 +21,19 @@ const MAX_KEPT_MS = 5 * 60 * 1000;
 /** The last value of each location. @type {Map<string | undefined, { rows: Categories, at: number, reader: unknown }>} */
 const kept = new Map();
 
-/** Return the value of each category, the highest first. A large catalogue comes in parts. @param {Moment} moment @param {OnPage} onPage */
+/** Return the value of each category, the highest first. @param {Moment} moment @param {OnPage} onPage */
 async function readStockValue(moment, onPage) {
-  const pages = await readPages(onPage, (cursor) =>
+  const value = await readSums(onPage, (cursor) =>
     call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 }),
   );
-  const parts = pages.flatMap((page) => page.categories);
-  const categories = [...new Set(parts.map((part) => part.category))].map((category) => {
-    const own = parts.filter((part) => part.category === category);
-    return {
-      name: category ?? t("no_category"),
-      products: own.reduce((count, part) => count + part.products, 0),
-      withoutCost: own.reduce((count, part) => count + part.without_cost, 0),
-      atCost: total(own, (part) => part.at_cost ?? "0"),
-      inTransit: total(own, (part) => part.in_transit ?? "0"),
-      atPrice: total(own, (part) => part.at_price),
-    };
-  });
+  const categories = value.categories.map((one) => ({
+    name: one.category ?? t("no_category"),
+    products: one.products,
+    withoutCost: one.without_cost,
+    atCost: one.at_cost ?? "0",
+    inTransit: one.in_transit ?? "0",
+    atPrice: one.at_price,
+  }));
   return categories.sort((one, other) => Number(other.atCost) - Number(one.atCost));
 }
 

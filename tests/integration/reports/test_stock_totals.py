@@ -1,0 +1,170 @@
+"""The totals of all stocks equal the sum of their lines, whether a month's stored sums give them or a scan."""
+
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from unittest.mock import Mock
+from uuid import UUID
+
+import pytest
+
+from store_manager.app import create_app
+from store_manager.dao import products as product_rows
+from store_manager.dao import valuations as valuation_rows
+from store_manager.http.contexts import EXTENSION
+from store_manager.maintenance.audit.findings import Code, GracePeriod
+from store_manager.maintenance.audit.month_closings import ClosedStockSumCheck
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from store_manager.models import ClosedStockSum
+from store_manager.models.claims import ResourceState
+from store_manager.services.reports import month_closings, top_lines, whole_stock
+from store_manager.services.reports.roll_forward import SHOWN
+from store_manager.services.upkeep import automatic_closings
+from store_manager.services.valuation import valuations
+from tests.support.database import keyspaces
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.purchasing import item, new_goods, transfer
+from tests.support.shop.sale_items import pick
+from tests.support.shop.stock_api import Stockroom
+from tests.support.shop.tills import configured_shop
+
+pytestmark = pytest.mark.usefixtures("after_set_up")
+
+REPORTS = "/stocks/reports"
+DECEMBER, WINTER = "from=2019-12-01&to=2019-12-31", "from=2019-12-01&to=2020-02-29"
+PERIODS = (DECEMBER, WINTER, "from=2019-12-15&to=2020-01-15", "from=2020-01-20&to=2020-02-02", "from=2020-02-03")
+
+
+@pytest.fixture
+def api(settings, database, travel, monkeypatch):
+    """A new chain on 3 February, with December and January closed. The vase gets its first cost in January."""
+    keyspaces.reset(database)
+    monkeypatch.setattr(whole_stock, "PRODUCTS_AT_ONCE", 2)
+    with configured_shop(), chain_of_shops():
+        api = Stockroom(app := create_app(settings, database))
+        api.roles = app.extensions[EXTENSION].roles
+        travel.to(datetime.fromisoformat("2019-12-10T12:00"))
+        costs = {"Lamp": 5, "Mug": 2, "Vase": None, "Rug": 40}
+        api.ids = {name: new_goods(10, cost=cost, name=name) for name, cost in costs.items()}
+        lamp, mug, vase, _ = (item(key, 1) for key in api.ids.values())
+        transfer(api, item(lamp["product_id"], 3)).sent()
+        api.adjust(mug, 4, "north", unit_cost=3)
+        travel.by(days=10)
+        api.adjust(mug, -1, reason="DAMAGED")
+        api.adjust(vase, -2, reason="LOST")
+        travel.by(days=20)
+        api.december = api.call("POST", "/journal/closings", status=201, month="2019-12")
+        api.sell(lamp, sold_at="2019-12-31T15:00:00Z")
+        api.adjust(vase, 5, unit_cost=7)
+        travel.by(days=25)
+        api.call("POST", "/journal/closings", status=201, month="2020-01")
+        api.adjust(lamp, -2, reason="DAMAGED")
+        yield api
+
+
+def read_lines(api, url, name="stocks"):
+    page = api.get(f"{REPORTS}/{url}&limit=100")
+    assert page["next"] is None
+    return page[name]
+
+
+def add(lines, name):
+    return sum(Decimal(line[name] or 0) for line in lines)
+
+
+def assert_totals_equal_lines(api, query):
+    totals, lines = api.get(f"{REPORTS}/roll-forward?{query}"), read_lines(api, f"roll-forward/stocks?{query}")
+    for name in (*SHOWN, *(f"{name}_unknown_units" for name in SHOWN), "corrections"):
+        assert Decimal(totals[name]) == add(lines, name), (query, name)
+    return totals
+
+
+def audit(kind=ClosedStockSumCheck):
+    check = kind(GracePeriod(timedelta(seconds=-1)))
+    return [finding for page in check.pages() for finding in check.check_page(page.items)]
+
+
+def test_the_totals_of_any_days_equal_their_lines_and_closed_months_read_no_product(api, monkeypatch):
+    for location in ("all", "main", "north"):
+        for period in PERIODS:
+            assert_totals_equal_lines(api, f"{period}&location={location}")
+    assert audit() + audit(StockBooksCheck) == []
+
+    monkeypatch.setattr(valuation_rows, "find_closed", reads := Mock(wraps=valuation_rows.find_closed))
+    december = api.get(f"{REPORTS}/roll-forward?{DECEMBER}&location=all")
+    assert pick(december, "closing closing_unknown_units") == ("479.71", 8), "50 + 13 mugs at 32/14 + 400"
+    assert api.get(f"/journal/closings/{api.december['closing_id']}")["closing_stock"] == "479.71"
+    assert not any(call.args[1] for call in reads.call_args_list)
+
+    monkeypatch.setattr(valuations, "refresh", valued := Mock(wraps=valuations.refresh))
+    api.get(f"{REPORTS}/roll-forward?{WINTER}&location=all")
+    assert not valued.called
+
+
+def test_a_closing_leaves_valuations_that_no_report_makes_again(api, travel, monkeypatch):
+    travel.by(days=30)
+    api.sell(item(api.ids["Rug"], 1))
+    month_closings.close(date(2020, 2, 1))
+    monkeypatch.setattr(valuations, "refresh", valued := Mock(wraps=valuations.refresh))
+    assert api.get(f"{REPORTS}/roll-forward?from=2020-03-01")["cost_of_sales"] == "-40.00"
+    assert (valued.called, audit(StockBooksCheck)) == (False, [])
+
+
+def test_wrong_sums_are_found_and_missing_ones_are_made_again(api):
+    url = f"{REPORTS}/roll-forward?{DECEMBER}&location=all"
+    right, row = api.get(url), next(row for row in ClosedStockSum.objects.all() if row.location == "north")
+    valuation_rows.insert_closed_sums([row.replace(opening=[(1, 1), (0, 0), (0, 0)])])
+    [finding] = audit()
+    assert finding.code == Code.CLOSED_STOCK_WRONG
+    finding.repair()
+    assert audit() == []
+    automatic_closings.catch_up()
+    assert {row.month for row in ClosedStockSum.objects.all()} == {date(2019, 12, 1), date(2020, 1, 1)}
+
+    rug = product_rows.find(UUID(api.ids["Rug"]))
+    product_rows.ROWS.change(rug, {"state": ResourceState.DRAFT})
+    valuation_rows.delete_closed_sums(UUID(api.december["closing_id"]), date(2019, 12, 1))
+    assert assert_totals_equal_lines(api, f"{DECEMBER}&location=all")["closing"] == "79.71", "no report has drafts"
+    assert api.get(f"/journal/closings/{api.december['closing_id']}")["closing_stock"] == "479.71"
+    product_rows.ROWS.change(product_rows.find(rug.product_id), {"state": ResourceState.ACTIVE})
+    assert (api.get(url), audit()) == (right, [])
+
+
+def test_a_month_that_is_reopened_during_a_report_counts_once(api, monkeypatch):
+    url = f"{REPORTS}/roll-forward?{WINTER}&location=all"
+    closing, walk = api.get(url)["closing"], whole_stock.walk_open_books
+
+    def reopen_first(*given):
+        monkeypatch.setattr(whole_stock, "walk_open_books", walk)
+        month_closings.reopen(month_closings.list_closings()[0].closed.closing_id)
+        return walk(*given)
+
+    api.sell(item(api.ids["Rug"], 1))
+    monkeypatch.setattr(whole_stock, "walk_open_books", reopen_first)
+    during = api.get(url)
+    assert (during, Decimal(during["closing"])) == (api.get(url), Decimal(closing) - 40)
+
+
+def test_the_top_of_a_report_has_its_largest_lines_and_the_totals_of_all(api, monkeypatch):
+    monkeypatch.setattr(top_lines, "MAX_LINES", 0)  # so it drops lines on its way
+    for url, name, amount in (
+        ("inventory?location=all", "stocks", "value"),
+        ("inventory?day=2019-12-31&location=all", "stocks", "value"),
+        ("inventory?at=2019-12-25T00:00:00Z&location=main", "stocks", "value"),
+        (f"write-offs?{WINTER}&location=all", "write_offs", "value"),
+        (f"write-offs?{DECEMBER}&location=main", "write_offs", "value"),
+        ("unsold?days=5&location=all", "stocks", "value"),
+        (f"roll-forward/stocks?{WINTER}&location=all&figure=losses", "stocks", "losses"),
+    ):
+        lines, top = read_lines(api, url, name), api.get(f"{REPORTS}/{url}&top=2")
+        lines.sort(key=lambda line, amount=amount: (-abs(Decimal(line[amount] or 0)), line["name"], line["location"]))
+        assert (top[name], top["next"], len(top[name])) == (lines[:2], None, 2), url
+        totals = top["totals"]
+        assert pick(totals, "stocks products") == (len(lines), len({line["product_id"] for line in lines})), url
+        amounts = [name for name in totals if name.endswith("value")]
+        assert [Decimal(totals[name]) for name in amounts] == [add(lines, name) for name in amounts], url
+    assert api.get(f"{REPORTS}/inventory?day=2019-12-31&top=1")["totals"]["without_cost"] == 1
+    assert api.get(f"{REPORTS}/inventory?top=1&limit=5", status=400)["errors"][0]["param"] == "top"
+
+    api.roles["owner"] -= {"report_margins"}
+    blind = api.get(f"{REPORTS}/inventory?top=3")
+    assert ([line["name"] for line in blind["stocks"]], blind["totals"]["value"]) == (["Lamp", "Mug", "Rug"], None)
