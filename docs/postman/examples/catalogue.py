@@ -38,6 +38,7 @@ PRODUCTS = (
     Example("rename_brand", body={"from": "Lumo", "to": "Lumo Home"}),
     Example("rename_tag", body={"from": "Fall", "to": "Autumn"}),
     Example("read_catalogue", query={"limit": "2"}),
+    Example("find_price_changes"),
     Example("check_availability", body={"product_ids": [TEA]}),
 )
 

@@ -30,9 +30,7 @@ class Shelf:
         return product_id
 
     def repriced(self, day, location="main"):
-        found = self.api.call(
-            "GET", f"/catalogue/price-changes?from={day}&location={location}&category={self.category}"
-        )
+        found = self.api.call("GET", f"/catalogue/price-changes?to={day}&location={location}&category={self.category}")
         return {self.names[product_id] for product_id in found["product_ids"]}
 
 

@@ -102,6 +102,13 @@ export function compareValues(one, other) {
   return difference || first.length - second.length || compare(one, other);
 }
 
+/** Order names that end in their options, such as "Dress, Navy, XL". @param {string} one @param {string} other */
+export function compareNames(one, other) {
+  const [[name, ...values], [otherName, ...otherValues]] = [one.split(", "), other.split(", ")];
+  const byValues = values.map((value, place) => compareValues(value, otherValues[place] ?? value)).find(Boolean);
+  return compare(name, otherName) || byValues || values.length - otherValues.length;
+}
+
 /**
  * Order the variants of one family: by colour and other names first, then by size.
  * @param {{ options?: Record<string, unknown> | null }} one @param {{ options?: Record<string, unknown> | null }} other

@@ -1,6 +1,7 @@
 // The view of the stock: what is low, or one product with its last movements and a form to receive, count or write off.
 
 import { pricedAt } from "../shared/at-location.js";
+import { inStyleOrder } from "../shared/families.js";
 import { LARGE_UNITS, parseUnits } from "../shared/measures.js";
 import { announceOrders } from "../shared/orders/put-aside.js";
 import { changeStock, shortageNotice } from "../shared/shortages.js";
@@ -83,7 +84,7 @@ function KnownLowStock({ till }) {
 
 /** @param {Till} till @param {import("./offline/last-known.js").LowLine[]} stocks */
 function drawLow(till, stocks) {
-  const rows = [...stocks]
+  const rows = inStyleOrder(stocks, (line) => till.copy.catalogue.get(line.product_id) ?? line)
     .sort((one, other) => Math.sign(one.available) - Math.sign(other.available))
     .map(({ product_id, name, sku, available, short }) => {
       const units = quantity(short || available, till.copy.catalogue.get(product_id)?.unit);

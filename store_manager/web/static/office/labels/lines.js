@@ -1,7 +1,5 @@
 // The lines of the page *Labels*, and how many labels each one begins with.
 
-import { groupKeyOf } from "../../shared/families.js";
-import { byOptions } from "../../shared/sizes.js";
 import { parseWhole } from "../../ui/formats.js";
 import { MAX_LABELS } from "./links.js";
 
@@ -62,14 +60,6 @@ export function joinWanted(wanted) {
     joined.set(key, before ? { ...one, copies: before + (one.copies ?? 0) } : one);
   }
   return [...joined.values()];
-}
-
-/** Keep the order of the list, but print a style's labels together and by size. @param {Line[]} lines */
-export function inPrintOrder(lines) {
-  const groups = [...new Set(lines.map((line) => groupKeyOf(line.product)))];
-  const places = new Map(groups.map((key, place) => [key, place]));
-  const placeOf = (/** @type {Line} */ line) => Number(places.get(groupKeyOf(line.product)));
-  return [...lines].sort((one, other) => placeOf(one) - placeOf(other) || byOptions(one.product, other.product));
 }
 
 /**

@@ -1,6 +1,7 @@
 // Chooses products and numbers of labels, and prints them on a label printer or on sheets.
 
 import { pricedAt } from "../../shared/at-location.js";
+import { inStyleOrder } from "../../shared/families.js";
 import { Mistake } from "../../ui/errors.js";
 import { Heading } from "../../ui/heading.js";
 import { LocationChip } from "../../ui/list/chips.js";
@@ -20,7 +21,7 @@ import { removeButton, scanPrompt } from "../goods/tally-view.js";
 import { showPrice } from "../goods/units.js";
 import { icon } from "../icons.js";
 import { thumbnail } from "../products/cells.js";
-import { addLines, inPrintOrder, matchStock, parseCopies } from "./lines.js";
+import { addLines, matchStock, parseCopies } from "./lines.js";
 import { MAX_LABELS } from "./links.js";
 import { OwnBarcodes } from "./own-barcodes.js";
 import { PAPERS, requireBarcodes, sampleLabel, sheets } from "./sheets.js";
@@ -220,7 +221,11 @@ function Preview({ lines, location }) {
       h(Action, { run: print, disabled: lines.length === 0 }, t("print", { count })),
     ),
     count > 0 && count <= MAX_LABELS
-      ? sheets(inPrintOrder(lines), paper, location)
+      ? sheets(
+          inStyleOrder(lines, (line) => line.product),
+          paper,
+          location,
+        )
       : h(Empty, {
           picture: sampleLabel(),
           title: t("preview"),

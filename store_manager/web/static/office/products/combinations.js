@@ -1,5 +1,6 @@
 // The variants that the sizes and colours of a product make, and their SKUs.
 
+import { compareValues } from "../../shared/sizes.js";
 import { href } from "../../ui/routes.js";
 import { makeSku } from "./values.js";
 
@@ -33,7 +34,7 @@ export const parseValues = (text) =>
 export const optionsOf = (variants) =>
   distinct(variants.flatMap((variant) => Object.keys(variant.options ?? {}))).map((name) => ({
     name,
-    values: distinct(variants.map((variant) => String(variant.options?.[name] ?? ""))),
+    values: distinct(variants.map((variant) => String(variant.options?.[name] ?? ""))).sort(compareValues),
   }));
 
 /** @param {Option[]} options @returns {Combination[]} */

@@ -1,6 +1,7 @@
 // What the search asks the server, and how each kind of record reads as a result.
 
 import { pricedAt } from "../../shared/at-location.js";
+import { inStyleOrder } from "../../shared/families.js";
 import { priceText } from "../../shared/measures.js";
 import { orderTitle } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
@@ -90,7 +91,10 @@ async function findProducts(text) {
   ]);
   const exact = scan ? [{ ...describeProduct(scan.product), isExact: true }] : [];
   const others = (page?.products ?? []).filter((one) => one.product_id !== scan?.product.product_id);
-  return { results: [...exact, ...others.map(describeProduct)], hasMore: Boolean(page?.next) };
+  return {
+    results: [...exact, ...inStyleOrder(others, (one) => one).map(describeProduct)],
+    hasMore: Boolean(page?.next),
+  };
 }
 
 /** A kit is found by its name or its barcode, which a scanner may begin with a zero. @type {Source["find"]} */
