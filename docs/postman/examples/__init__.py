@@ -4,13 +4,26 @@ A folder relies only on `set_up` and on variables, so that the guard can tell wh
 the sample products, or on the date.
 """
 
-from docs.postman.examples import access, catalogue, daily_work, money, orders, purchases, reports, set_up, shop, system
+from docs.postman.examples import (
+    access,
+    catalogue,
+    daily_work,
+    money,
+    orders,
+    purchases,
+    reports,
+    set_up,
+    shop,
+    stocktakes,
+    system,
+)
 
 FOLDERS = {
     daily_work.NAME: daily_work.EXAMPLES,
     set_up.NAME: set_up.EXAMPLES,
     "products": catalogue.PRODUCTS,
     "stocks": catalogue.STOCKS,
+    "stocktakes": stocktakes.STOCKTAKES,
     "orders": orders.ORDERS,
     "sales": orders.SALES,
     "invoices": orders.INVOICES,
