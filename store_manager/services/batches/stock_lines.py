@@ -25,8 +25,10 @@ from store_manager.errors import (
     RequestInvalid,
     StoreError,
     VersionStale,
+    field_error,
 )
 from store_manager.models.batches import LineOutcome
+from store_manager.models.expiries import read_expiries
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import Action, MovementReason, StockPlace
 from store_manager.services.batches import waves
@@ -34,7 +36,7 @@ from store_manager.services.batches.kinds import Batch, Kind, find_products, fin
 from store_manager.services.catalogue import products
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, later_movements, shortages
+from store_manager.services.stock import balances, expiry_dates, later_movements, shortages
 from store_manager.services.stock.balances import Adjustment, UnitsChange
 from store_manager.services.stock.flows import (
     UNDO_REASON,
@@ -96,6 +98,7 @@ def _read_request(line: Line) -> StockRequest[Count | Adjustment]:
             MovementReason(values["reason"]),
             note=note,
             unit_cost=values.get("unit_cost"),
+            expires_on=values.get("expires_on"),
             allow_short=allow_short,
         )
         return StockRequest(line, adjustment)
@@ -313,7 +316,10 @@ def _operation_of(
 
 def _build_adjustment(product_id: UUID, adjustment: Adjustment, operation_id: UUID) -> Operation:
     """Return the operation of an adjustment. A correction that removes units at a cost is a return to a supplier."""
-    operation = Operation(Action.ADJUST, operation_id, adjustment.delta, reason=adjustment.reason)
+    if adjustment.expires_on and adjustment.delta <= 0:
+        raise field_error("expires_on", "needs a `delta` above 0")
+    dated = expiry_dates.date_units(adjustment.expires_on, adjustment.delta)
+    operation = Operation(Action.ADJUST, operation_id, adjustment.delta, reason=adjustment.reason, expiries=dated)
     is_removed_by_correction = adjustment.delta < 0 and adjustment.reason == MovementReason.CORRECTION
     if is_removed_by_correction and adjustment.unit_cost is not None:
         value = at_unit_cost(products.get(product_id), -adjustment.delta, adjustment.unit_cost)
@@ -577,6 +583,7 @@ def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settl
         digest=batch.head.request_digest,
         flow=Flow.SUPPLIER_RETURNS if is_supplier_return else flow_of(original.reason, original.delta),
         is_undo=True,
+        expiries=read_expiries(original.expiries) or None,
         happened_at=original.happened_at,
         max_short=settled,
         sold_ahead=-sold_ahead_of(original),
