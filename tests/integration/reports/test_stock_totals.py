@@ -22,6 +22,7 @@ from store_manager.services.upkeep import automatic_closings
 from store_manager.services.valuation import valuations
 from tests.support.database import keyspaces
 from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.owners import sign_in
 from tests.support.shop.purchasing import item, new_goods, transfer
 from tests.support.shop.sale_items import pick
 from tests.support.shop.stock_api import Stockroom
@@ -41,7 +42,7 @@ def api(settings, database, travel, monkeypatch):
     monkeypatch.setattr(whole_stock, "PRODUCTS_AT_ONCE", 2)
     with configured_shop(), chain_of_shops():
         api = Stockroom(app := create_app(settings, database))
-        api.roles = app.extensions[EXTENSION].roles
+        api.app = app
         travel.to(datetime.fromisoformat("2019-12-10T12:00"))
         costs = {"Lamp": 5, "Mug": 2, "Vase": None, "Rug": 40}
         api.ids = {name: new_goods(10, cost=cost, name=name) for name, cost in costs.items()}
@@ -165,6 +166,7 @@ def test_the_top_of_a_report_has_its_largest_lines_and_the_totals_of_all(api, mo
     assert api.get(f"{REPORTS}/inventory?day=2019-12-31&top=1")["totals"]["without_cost"] == 1
     assert api.get(f"{REPORTS}/inventory?top=1&limit=5", status=400)["errors"][0]["param"] == "top"
 
-    api.roles["owner"] -= {"report_margins"}
-    blind = api.get(f"{REPORTS}/inventory?top=3")
+    [manager] = sign_in(api.app, "Marie", role="manager")
+    api.app.extensions[EXTENSION].roles["manager"] -= {"report_margins"}
+    blind = manager.get(f"{REPORTS}/inventory?top=3").json
     assert ([line["name"] for line in blind["stocks"]], blind["totals"]["value"]) == (["Lamp", "Mug", "Rug"], None)
