@@ -94,10 +94,12 @@ DIFFERENCE = Representation(
             **_OPTIONAL,
         ),
         "value": CostField(
-            attribute="valued.value", description="The difference's value; null if unknown or booked", **_OPTIONAL
+            attribute=lambda one: one.valued and one.valued.value,
+            description="The difference's value; null if unknown or booked",
+            **_OPTIONAL,
         ),
         "booked_as": TextField(
-            attribute="valued.booked_as",
+            attribute=lambda one: one.valued and one.valued.booked_as,
             description="The figure of the books that it would change; null if none or booked",
             limits={"enum": list(Booking)},
             example=Booking.LOSSES,

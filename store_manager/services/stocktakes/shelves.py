@@ -94,7 +94,8 @@ def correct(
 ) -> Shelf:
     """Replace the name and the items of a shelf. A repeat changes nothing, whatever its version.
 
-    `require_right_to_all` raises if the caller may not correct a colleague's shelf. Raises `VersionStale`, and as `add`.
+    `require_right_to_all` raises if a colleague's shelf is not the caller's to correct.
+    Raises `VersionStale`, and as `add`.
     """
     for _ in conditional.attempts():
         stocktake = stocktakes.get(stocktake_id, serial=True)
