@@ -26,7 +26,7 @@ from store_manager.maintenance.audit import runs as audits
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.backups import files, rolling_forward, tables, undeclared_data, ways_back
 from store_manager.maintenance.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
-from store_manager.models import ProductDigest, Valuation
+from store_manager.models import ClosedStockSum, ProductDigest, Valuation
 from store_manager.schema import fences, migrations, syncs
 from store_manager.schema.own_tables import NOT_NEEDED
 from store_manager.schema.runner import SyncOptions
@@ -102,7 +102,7 @@ class Restore:
         on_progress("tables", 0)
         self._require_empty()  # the operator may have taken long to answer
         # Empty tables too: a tombstone would hide a restored row. The table with the mark comes last.
-        derived = {Valuation.__table_name__, ProductDigest.__table_name__}  # versions will repeat
+        derived = {model.__table_name__ for model in (Valuation, ProductDigest, ClosedStockSum)}  # versions will repeat
         self._truncate(derived & tables.list_present(self._database).keys())
         self._truncate(sorted(self._list_present() - {"schema_migrations"}, key=lambda name: name == "store_facts"))
         syncs.sync(self._database, self._settings, options=options)
