@@ -78,6 +78,8 @@ class Writes:
             }.items():
                 path = f"/purchase-orders/{created['purchase_order_id']}/{step}"
                 yield from self._send(f"purchase order: {step}", "POST", path, body)
+        sent_back = {"supplier_id": self._shop.supplier_id, "items": self._single_items}
+        yield from self._send("supplier return", "POST", "/supplier-returns", sent_back)
 
     def sale(self) -> Steps:
         """Sell, and take everything back."""

@@ -82,7 +82,9 @@ def list_views(checkout: Path) -> Iterator[str]:
 def list_pages(checkout: Path, shop: Shop) -> dict[str, str]:
     """Return the address of each page by the name of its case: those of the lists, and those of one record."""
     routes = {route: route for route in list_views(checkout)}
-    routes |= {route: route for route in ("purchases/suggestions", "customers/debts", "invoices/waiting")}
+    routes |= {
+        route: route for route in ("purchases/suggestions", "suppliers/bills", "customers/debts", "invoices/waiting")
+    }
     routes |= {
         f"{view}/ID": f"{view}/{key}"
         for view, key in {

@@ -27,8 +27,8 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
         ),
     ),
     "purchases": (
-        "Suppliers, what to order, and purchase orders",
-        ("suppliers", "supplier-matches", "reorder-suggestions", "purchase-orders"),
+        "Suppliers, what to order, purchase orders, returns and bills",
+        ("suppliers", "supplier-matches", "reorder-suggestions", "purchase-orders", "supplier-returns", "bills"),
     ),
     "transfers": ("Goods that go from one location to another", ("transfers",)),
     "batches": ("Many changes in one request, and spreadsheets", ("batches", "spreadsheets")),

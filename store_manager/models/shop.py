@@ -171,6 +171,8 @@ class ShopVersion(StoreModel):
     )
     quote_days = columns.Integer()
     """For how many days a quote holds at most; null for the default."""
+    bills_exported_from = columns.Date()
+    """The first day on which the journal has the bills of suppliers; null for none."""
     iban = columns.Text()
     logo_id = columns.UUID()
     """The row of `product_photos`."""

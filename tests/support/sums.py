@@ -237,6 +237,10 @@ SUMS = {
         Sum("items.returned = steps[action=RETURN].items.quantity", per="product_id"),
     ),
     "PurchaseOrderStep": (Sum("freight = items.freight", when=lambda step: step["action"] in ("ARRIVAL", "FREIGHT")),),
+    "SupplierReturn": (Sum("total = items.value"),),
+    "DetailedDelivery": (Sum("value = items.value"),),
+    "SupplierBalance": (Sum("expected_credit = returns.expected_credit"),),
+    "Bill": (Sum("net = total - tax"), Sum("difference = net - matched")),
     "Transfer": (
         Sum("items.sent = steps[action=DISPATCH].items.quantity", per="product_id"),
         Sum(
@@ -250,6 +254,8 @@ SUMS = {
 """The rules of each schema of Swagger. A rule takes an object of a response, and yields what does not add up."""
 
 WITHOUT_TOTAL = {
+    "Bill.deliveries": "it may credit only a part of a return",
+    "OpenBillPage.bills": "`owed` is that of all pages",
     "MonthClosingWithFigures.taxes": "no amount of a closing includes taxes",
     "OrderPreview.payouts": "they are after cash rounding, and `refund` is before it",
     "PeriodBooks.taxes": "no amount of the books includes taxes",

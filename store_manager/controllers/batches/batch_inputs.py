@@ -213,6 +213,10 @@ ADJUSTMENT_BATCH = input_of(
         **EXPIRES_ON,
         **ALLOW_BELOW_RESERVED,
         **_LOCATION,
+        "supplier_id": IdField(
+            description="With RECEIVED: the supplier whose deliveries list these units; by default the product's",
+            limits=RARELY_SET,
+        ),
         ARRIVED_AS: IdField(
             description="The movement by which these units have arrived already. The line then adds none, and corrects "
             "their cost to its `value`. It needs `correct_costs`",

@@ -24,7 +24,7 @@ from store_manager.models.orders import number_of
 from store_manager.money import ZERO
 from store_manager.services.money import bookings, journal, key_figures, methods, summaries
 from store_manager.services.money.balance_kinds import KINDS
-from store_manager.services.reports import stock_journal
+from store_manager.services.reports import bill_journal, stock_journal
 from store_manager.services.reports.closed_money import MoneyBooks
 from store_manager.services.requests import long_reports
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
@@ -50,7 +50,17 @@ CORRECTION = "money_correction"
 _OF_CARD_KEYS = ("opening", "void", "write_off", "payment", "correction")
 """The kinds of documents that the key of a card's operation begins with. A payout's key is its id."""
 _OF_STOCK = ("stock", "stock_correction", "stock_method")
-DOCUMENTS = ("day", *_OF_STOCK, CORRECTION, "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
+DOCUMENTS = (
+    "day",
+    *_OF_STOCK,
+    CORRECTION,
+    "order",
+    "closing",
+    "payout",
+    "balance",
+    *_OF_CARD_KEYS,
+    *bill_journal.DOCUMENTS,
+)
 """What a document's name can begin with. Each has a title in the texts."""
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
@@ -77,6 +87,7 @@ FIXED_ACCOUNTS = (
     "cash_transfers",
     "payments",
     *stock_journal.ACCOUNTS,
+    *bill_journal.ACCOUNTS,
 )
 """The accounts beside `payments:<METHOD>` and `tax:<CODE>`."""
 
@@ -98,6 +109,8 @@ class JournalLine(NamedTuple):
     """Those of its whole document."""
     tax_rate: str | None = None
     """The name of its rate in an accounting program that adds the tax itself."""
+    subject: str | None = None
+    """Of a supplier's bill: the supplier and the bill's number."""
 
 
 class _Document(NamedTuple):
@@ -221,6 +234,15 @@ def add_stock(lines: list[JournalLine], days: DayRange, late_after: datetime | N
         for (day, location, is_correction), debits in sorted(stock_journal.sum_debits(days).items())
     )
     return sorted([*lines, *of_stock], key=attrgetter("day"))
+
+
+def add_bills(lines: list[JournalLine], days: DayRange, late_after: datetime | None = None) -> list[JournalLine]:
+    """Return these lines and those of the suppliers' bills, by day, if the owner has chosen to export them."""
+    documents = bill_journal.list_documents(days, late_after)
+    subjects = {one.name: one.subject for one in documents}
+    of_bills = _list_lines((one.day, one.day, one.name, one.debits) for one in documents)
+    of_bills = [line._replace(subject=subjects[line.document]) for line in of_bills]
+    return sorted([*lines, *of_bills], key=attrgetter("day")) if of_bills else lines
 
 
 def debits_of(figures: Figures) -> dict[str, Decimal]:

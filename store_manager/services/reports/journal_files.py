@@ -59,6 +59,7 @@ def export(
     *,
     per_day: bool,
     with_stock: bool = False,
+    with_bills: bool = False,
     late_after: datetime | None = None,
 ) -> JournalFile:
     """Return the journal of these days in a layout. Raises `ReportNotReady`, and `RequestInvalid` as `write` does."""
@@ -73,6 +74,7 @@ def export(
         limit = f"{accounting.MAX_DOCUMENTS:,}"
         raise _invalid_error("per", f"must be day, or the period must have at most {limit} documents")
     lines = accounting.add_stock(page.items, days, late_after) if with_stock else page.items
+    lines = accounting.add_bills(lines, days, late_after) if with_bills else lines
     file = write(lines, days, choices, settings, currency, closed_until=closed_until)
     return file._replace(name=f"late-{file.name}") if late_after else file
 
@@ -118,7 +120,7 @@ def _list_rows(
     rows = []
     for line in lines:
         kind, _, name = line.document.partition("/")
-        title = _read_texts(language)[f"document_{kind}"].format(name=name)
+        title = _read_texts(language)[f"document_{kind}"].format(name=line.subject or name)
         if line.booked_on:
             title += ", " + _read_texts(language)["booked_late"].format(day=line.booked_on)
         if line.day > closed_until:

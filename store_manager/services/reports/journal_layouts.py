@@ -19,16 +19,27 @@ DAY_FIRST, MONTH_FIRST = "DMY", "MDY"
 
 QUICKBOOKS_CUSTOMER = "Store Manager"
 """QuickBooks refuses a line on Accounts Receivable without a customer. This one stands for all who have an account."""
+_QUICKBOOKS_NAMES = {"receivables": QUICKBOOKS_CUSTOMER, "payables": "Store Manager suppliers"}
+"""Accounts Payable needs a supplier likewise, whose name no customer may have."""
 
 _MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _MAX_JOURNAL_NO = 21
 """The length of a journal number in QuickBooks."""
 
 _CLASSES = {
-    "assets": ("payments", "receivables", "cash_transfers", "inventory", "goods_in_transit", "stock_transfers"),
+    "assets": (
+        "payments",
+        "receivables",
+        "cash_transfers",
+        "inventory",
+        "goods_in_transit",
+        "stock_transfers",
+        "purchase_tax",
+        "supplier_payments",
+    ),
     "liabilities": (
         *("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits"),
-        *("goods_received", "sold_ahead"),
+        *("goods_received", "sold_ahead", "payables"),
     ),
     "equity": ("opening_balances", "initial_stock"),
     "revenues": ("sales", "returns", "voided_balances", "kept_excess"),
@@ -63,9 +74,11 @@ class Row(NamedTuple):
     tax_rate: str
 
     @property
-    def is_stock(self) -> bool:
-        """Whether its document books goods, and no money."""
-        return self.document.startswith(("stock/", "stock_correction/", "stock_method/"))
+    def french_journal(self) -> tuple[str, str]:
+        """The code and the name of its journal in an FEC."""
+        if self.document.startswith(("stock/", "stock_correction/", "stock_method/")):
+            return "ST", "Stocks"
+        return ("AC", "Achats") if self.document.startswith(("bill/", "bill_payment/")) else ("VE", "Ventes")
 
 
 @dataclass(frozen=True)
@@ -154,7 +167,7 @@ LAYOUTS = {
                 "Debits": _debit,
                 "Credits": _credit,
                 "Description": lambda row: f"{row.title}, {row.label}",
-                "Name": lambda row: QUICKBOOKS_CUSTOMER if row.account == "receivables" else "",
+                "Name": lambda row: _QUICKBOOKS_NAMES.get(row.account, ""),
             }
         ),
         numbers=r"[^=+\-@].*",  # it knows accounts by their names
@@ -203,8 +216,8 @@ LAYOUTS = {
         "FEC",
         Columns(
             {
-                "JournalCode": lambda row: "ST" if row.is_stock else "VE",
-                "JournalLib": lambda row: "Stocks" if row.is_stock else "Ventes",
+                "JournalCode": lambda row: row.french_journal[0],
+                "JournalLib": lambda row: row.french_journal[1],
                 "EcritureNum": attrgetter("entry"),
                 "EcritureDate": _compact_day,
                 "CompteNum": attrgetter("number"),

@@ -39,6 +39,7 @@ def from_row(row: ShopVersion, known: Shop) -> Shop:
         loyalty=row.loyalty,
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
+        bills_exported_from=row.bills_exported_from,
         quote_days=row.quote_days or Shop.quote_days,
         payment_methods=tuple(
             OwnMethod(one.method, one.name, one.method in row.methods_keeping_excess) for one in row.payment_methods
@@ -59,6 +60,7 @@ def _read_promotions(row: ShopVersion, known: Shop) -> tuple[Promotion, ...]:
 def insert(shop: Shop, listed: Change | None) -> bool:
     """Store a version, with its row in the list of changes. Return False if another request has stored it first."""
     names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods", "quote_days", "renamings"}
+    names.add("bills_exported_from")
     defaults = {name: getattr(Shop, name) for name in (*names, *MINIMUMS)}
     document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
     columns = {name: getattr(shop, name) for name in names - {"promotions", "payment_methods"} if getattr(shop, name)}

@@ -167,6 +167,7 @@ class Shop(JsonValue):
     tax_number: str | None = None
     invoice_note: str | None = None
     quote_days: int = USUAL_DAYS
+    bills_exported_from: date | None = None
     province: str | None = None
     iban: str | None = None
     logo_id: UUID | None = None

@@ -34,6 +34,7 @@ from store_manager.services.stock import consignment_moves, reservations
 from store_manager.services.unique_values import claims
 from tests.support.crashes import crash_in
 from tests.support.shop import shops
+from tests.support.shop.bills import Supplier
 from tests.support.shop.invoices import BUYER, invoicing_shop
 from tests.support.shop.purchasing import item, new_goods, transfer
 from tests.support.shop.tills import TillClient
@@ -165,6 +166,14 @@ def faults_of_orders(database, settings):
         list(recovery.recover(recovery.Limits(pending=timedelta(seconds=-1), unpaid=None)))
     with crash_in(settling_of_orders, "apply_effects"):
         lifecycle.cancel(place()[0])
+    return audit()
+
+
+@produces("finding BILL_WRONG: The rows of bill ID differ")
+def faults_of_bills(database, settings):
+    acme = Supplier(TillClient(create_app(settings, database)))
+    acme.bill("F-1", "1.00")
+    planter(database, settings)("DELETE FROM @bills WHERE supplier_id = %s AND section = 'OPEN'", UUID(acme.id))
     return audit()
 
 

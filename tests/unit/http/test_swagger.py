@@ -46,6 +46,11 @@ CONSIGNMENT_STEPS = (
     ),
     *(f"POST {url}/{step}" for url in (TRANSFER, PURCHASE) for step in ("dispatch", "arrivals", "closing")),
 )
+BILL = "/suppliers/{supplier_id}/bills/{bill_id}"
+SUPPLIER_STEPS = (
+    *(f"PATCH {BILL}", f"DELETE {BILL}", f"POST {BILL}/payment", f"DELETE {BILL}/payment"),
+    "POST /supplier-returns/{supplier_return_id}/recall",
+)
 SHIFT = "/tills/{till}/shifts/{shift}"
 WITHOUT_DATABASE = {
     "GET /health": "Health",
@@ -171,6 +176,9 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"{method} /{kind}" for method in ("GET", "POST") for kind in ("transfers", "purchase-orders")),
         *(f"GET {TRANSFER}", f"GET {PURCHASE}", f"GET {PURCHASE}/order.html", *CONSIGNMENT_STEPS),
         *(f"{method} /suppliers/{{supplier_id}}" for method in ("GET", "PATCH", "DELETE")),
+        *(f"GET /suppliers/{{supplier_id}}/{part}" for part in ("balance", "deliveries", "deliveries/items", "bills")),
+        *("GET /bills", "POST /suppliers/{supplier_id}/bills", f"GET {BILL}", *SUPPLIER_STEPS),
+        *("POST /supplier-returns", "GET /supplier-returns/{supplier_return_id}"),
         *("GET /cluster", "GET /cluster/trace/{product_id}"),
         *(f"GET /{name}" for name in ("health", "health-check", "livez", "readyz", "metrics")),
         "GET /problems/{code}",
@@ -306,6 +314,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         "PUT /orders/{order_id}/items",
         "POST /orders/{order_id}/changes",
         *CONSIGNMENT_STEPS,
+        *SUPPLIER_STEPS,
     }
     assert all("412" in operations[name]["responses"] for name in conditional)
 

@@ -9,6 +9,7 @@ import { COST_PLACES, parseCost, parseUnits, unitsInput } from "../goods/units.j
 /** @import { Product } from "../goods/catalogue.js" */
 /** @typedef {Schema<"Transfer"> | Schema<"PurchaseOrder">} Consignment */
 /** @typedef {Pick<Product, "product_id" | "name" | "sku" | "unit" | "price_per"> & Partial<Product>} Item */
+/** @typedef {Partial<Pick<Consignment["items"][number], "product_id" | "name" | "sku" | "unit" | "price_per">>} Named */
 /**
  * A line of a draft as it was typed. Without `packs`, `packSize` or `cost`, it has what follows from the rest.
  * @typedef {{ product: Item, quantity: string, packs?: string, packSize?: string, cost?: string }} DraftLine
@@ -16,7 +17,7 @@ import { COST_PLACES, parseCost, parseUnits, unitsInput } from "../goods/units.j
 
 const MAX_UNITS = 1e9;
 
-/** Return the product of a document's line. @param {Consignment["items"][number]} line */
+/** Return the product of a document's line. @param {Named} line */
 export const itemOf = ({ product_id, name, sku, unit, price_per }) =>
   /** @type {Item} */ ({ product_id, name, sku, unit, price_per, options: null });
 

@@ -18,7 +18,7 @@ import { Entry, entryList, Section } from "../section.js";
 import { itemOf, stageOf } from "./lines.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
-/** @import { Consignment } from "./lines.js" */
+/** @import { Consignment, Named } from "./lines.js" */
 /** @typedef {"transfers" | "purchases"} Area The first part of the routes, and the area of texts. */
 
 const t = texts("consignments");
@@ -64,7 +64,7 @@ export function requireOpen(...codes) {
 export const isOvertaken = (error) =>
   error instanceof Refused && ["VERSION_STALE", "CONSIGNMENT_STATE_CONFLICT"].includes(error.code);
 
-/** Name the products of a refusal that is about quantities; return any other error as it is. @param {unknown} error @param {Consignment} consignment */
+/** Name the products of a refusal that is about quantities; return any other error as it is. @param {unknown} error @param {{ items: Named[] }} consignment */
 export function nameProducts(error, consignment) {
   if (!(error instanceof Refused && ["STOCK_SHORT", "TOO_MANY_UNITS"].includes(error.code))) {
     return error;
@@ -191,10 +191,10 @@ export function ClosingDialog({ title, action, close, onClose, children }) {
 
 /**
  * A button that asks for one value. `field` describes its input.
- * @param {{ title: string, field: { name: string, label: string, kind: "date" | "money", required?: boolean }, value?: string | null, save: (value: any) => Promise<unknown>, children?: ComponentChildren }} props
+ * @param {{ title: string, class?: string, field: { name: string, label: string, kind: "date" | "money", required?: boolean }, value?: string | null, save: (value: any) => Promise<unknown>, children?: ComponentChildren }} props
  */
 export const AskOne = (props) =>
-  h(DialogButton, { label: props.title, dialog: (onClose) => h(OneValue, { ...props, onClose }) });
+  h(DialogButton, { label: props.title, class: props.class, dialog: (onClose) => h(OneValue, { ...props, onClose }) });
 
 /** @param {Parameters<typeof AskOne>[0] & { onClose: () => void }} props */
 function OneValue({ title, field, value, save, children, onClose }) {

@@ -29,11 +29,12 @@ const send = (lines, reference, key, action_id) =>
     {
       action_id,
       reference: reference.trim() || undefined,
-      lines: lines.map(({ product, typed, location, cost, expiresOn }) => ({
+      lines: lines.map(({ product, typed, location, supplierId, cost, expiresOn }) => ({
         product_id: product.product_id,
         delta: Number(parseUnits(typed, product)),
         location,
         unit_cost: cost,
+        supplier_id: supplierId,
         expires_on: expiresOn,
         reason: /** @type {const} */ ("RECEIVED"),
       })),

@@ -17,6 +17,7 @@ import { useExpiryDates } from "../expiry/dates.js";
 import { icon } from "../icons.js";
 import { labelsButton } from "../labels/links.js";
 import { Finding } from "../section.js";
+import { SupplierChoice } from "../suppliers/choice.js";
 import { actionOf, explainProblem } from "./batches.js";
 import { byName, nameCell, nameOf } from "./catalogue.js";
 import { focusPicker, Picker } from "./picker.js";
@@ -28,7 +29,7 @@ import { costLabel, parseCost, parseUnits, priceUnitOf, showChange, showUnits, u
 /** @import { Booked, Item, Line } from "./tally.js" */
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
-/** @typedef {Line & { location?: string, cost?: string, expiresOn?: string }} PlacedLine */
+/** @typedef {Line & { location?: string, supplierId?: string, cost?: string, expiresOn?: string }} PlacedLine */
 /** @typedef {(lines: PlacedLine[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
 
 const t = texts("goods");
@@ -118,6 +119,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
     const place = (/** @type {Line} */ line) => ({
       ...line,
       location,
+      supplierId: extras.supplier || undefined,
       cost: costOf(line) ?? undefined,
       expiresOn: dates.dayOf(line.product),
     });
@@ -230,6 +232,8 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
   const end = h(
     "div",
     { class: "scanned-end" },
+    area === "delivery" &&
+      h(SupplierChoice, { value: extras.supplier ?? "", disabled, onChange: (id) => tally.typeExtra("supplier", id) }),
     h(
       "label",
       { class: "field" },

@@ -1,6 +1,6 @@
 // The API counts grams, millilitres and millimetres. People read and type kilograms, litres and metres.
 
-import { LARGE_UNITS, money, parseMoney, quantity } from "../../ui/formats.js";
+import { LARGE_UNITS, money, parseMoney, preciseMoney, quantity } from "../../ui/formats.js";
 import { texts } from "../../ui/texts.js";
 
 export { parseUnits, unitsInput } from "../../shared/measures.js";
@@ -43,3 +43,6 @@ export function parseCost(text) {
 
 /** Return the label of a field for a unit cost. @param {Measured} product */
 export const costLabel = (product) => (product.unit ? t("cost_per", { unit: priceUnitOf(product) }) : t("unit_cost"));
+
+/** Return a unit cost with all its decimal places. @param {string | null} cost @param {Measured} product */
+export const showCost = (cost, product) => cost && [preciseMoney(cost), priceUnitOf(product)].filter(Boolean).join("/");

@@ -20,6 +20,7 @@ import { explainFlag } from "../sales/flags.js";
 import { named } from "../scope.js";
 import { maySetUp } from "../settings/set-up.js";
 import { byUrgency } from "../stock/urgency.js";
+import { readDueBills } from "./bills.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
@@ -305,6 +306,7 @@ export const KINDS = [
   { name: "orders", picture: "bag", needs: "list_orders", read: readOpenOrders },
   { name: "deliveries", picture: "truck", needs: "list_purchase_orders", read: readDeliveries },
   { name: "low", picture: "products", needs: "report_low_stock", read: readLowStock },
+  { name: "bills", picture: "payments", needs: "list_open_bills", read: readDueBills, isReadOnce: true },
   { name: "debts", picture: "customers", needs: "report_debts", read: readDebts, isReadOnce: true },
   { name: "set_up", picture: "setup", needs: "change_location", read: readSetUp, isReadOnce: true },
   {

@@ -7,8 +7,8 @@ import { announceOrders } from "../../shared/orders/put-aside.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
-import { money, number, preciseMoney } from "../../ui/formats.js";
-import { useLoad } from "../../ui/loading.js";
+import { money, number } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -16,6 +16,8 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { billLinks, deliveredLines, readDelivered } from "../bills/deliveries.js";
+import { deliveryMark, deliveryName, mayBill } from "../bills/parts.js";
 import { useCounting } from "../consignments/counting.js";
 import { itemOf, sumOf } from "../consignments/lines.js";
 import {
@@ -30,9 +32,10 @@ import {
   stageMark,
   useSteps,
 } from "../consignments/parts.js";
+import { askingAboutReserved } from "../consignments/reserved.js";
 import { nameCell } from "../goods/catalogue.js";
 import { usePictured } from "../goods/thumbnails.js";
-import { priceUnitOf, showUnits } from "../goods/units.js";
+import { showCost, showUnits } from "../goods/units.js";
 import { columns, mailLink, RecordPage } from "../record.js";
 import { Section } from "../section.js";
 import { CorrectCosts } from "./costs.js";
@@ -57,9 +60,6 @@ export const packsCell = (units, packs, product) =>
       h("span", { class: "soft small" }, `${number(packs)} × ${showUnits(Number(product.pack_size), product)}`),
   );
 
-/** Return a unit cost with all its decimal places. @param {string | null} cost @param {Measured} product */
-export const showCost = (cost, product) => cost && [preciseMoney(cost), priceUnitOf(product)].filter(Boolean).join("/");
-
 /** @param {string} amount */
 export const linesTotal = (amount) => h("p", { class: "lines-sum" }, t("total"), " ", h("strong", null, amount));
 
@@ -78,6 +78,11 @@ export function OneOrder({ order, reload }) {
   const has = (/** @type {string} */ action) => order.steps.some((step) => step.action === action);
   const isDraft = status === "DRAFT";
   const seesCosts = may("report_margins");
+  const supplierId = String(order.supplier_id);
+  const delivered = useLoad(
+    async () => (has("ARRIVAL") && mayBill("list_delivered_items") ? readDelivered(supplierId, path) : []),
+    [version],
+  );
 
   async function dispatch() {
     requireOpen(order.location);
@@ -101,20 +106,32 @@ export function OneOrder({ order, reload }) {
   const save = (body) =>
     make(() => callOnce("POST", "/purchase-orders/{purchase_order_id}/costs", { path, version, body }));
 
-  /** Return the costs that a step has set, and the button that corrects them. @param {Order["steps"][number]} [step] */
+  /** The card of a delivery or a return, with its present costs and its bills. @param {Schema<"DetailedDelivery">} delivery */
+  function deliveryCard(delivery) {
+    const step = Number(delivery.delivery_id.split(".")[1]);
+    const mayCorrect = may("correct_costs") && hasGoods && delivery.kind !== "RETURN";
+    return h(
+      Section,
+      { key: step, title: deliveryName(delivery), note: delivery.note, buttons: deliveryMark(delivery) },
+      deliveredLines(delivery),
+      h(
+        "div",
+        { class: "buttons" },
+        mayCorrect && h(CorrectCosts, { step: order.steps[step - 1], delivery, save }),
+        billLinks(supplierId, delivery),
+      ),
+    );
+  }
+
+  /** Return the costs that a step has corrected. @param {Order["steps"][number]} [step] */
   const costsOf = (step) =>
     seesCosts &&
-    step &&
-    (step.action === "COST"
-      ? step.items.map(({ product_id, unit_cost }) => {
-          const line = items.find((one) => one.product_id === product_id);
-          const cost = line && showCost(unit_cost, itemOf(line));
-          return cost && h("div", null, t("cost_is", { name: line.name, cost }));
-        })
-      : may("correct_costs") &&
-        hasGoods &&
-        (step.action === "ARRIVAL" || step.action === "FREIGHT") &&
-        h(CorrectCosts, { order, step, save }));
+    step?.action === "COST" &&
+    step.items.map(({ product_id, unit_cost }) => {
+      const line = items.find((one) => one.product_id === product_id);
+      const cost = line && showCost(unit_cost, itemOf(line));
+      return cost && h("div", null, t("cost_is", { name: line.name, cost }));
+    });
 
   /** @param {"arrived" | "returned" | "outstanding" | "free" | "damaged"} name */
   const column = (name) => ({
@@ -233,7 +250,11 @@ export function OneOrder({ order, reload }) {
     notice,
     needsWholeWidth && linesCard,
     columns(
-      [!needsWholeWidth && linesCard, history("purchases", order, (index) => costsOf(order.steps[index]))],
+      [
+        !needsWholeWidth && linesCard,
+        has("ARRIVAL") && loaded(delivered, (found) => found.map(deliveryCard)),
+        history("purchases", order, (index) => costsOf(order.steps[index])),
+      ],
       details(
         order,
         [
@@ -275,9 +296,12 @@ export function Counting({ order, step, reload }) {
     send: (options) =>
       step === "receive"
         ? call("POST", "/purchase-orders/{purchase_order_id}/arrivals", { ...options, path }).then(announceOrders)
-        : step === "return"
-          ? call("POST", "/purchase-orders/{purchase_order_id}/returns", { ...options, path })
-          : call("POST", "/purchase-orders/{purchase_order_id}/corrections", { ...options, path }),
+        : askingAboutReserved((more) => {
+            const request = { ...options, path, body: { ...options.body, ...more } };
+            return step === "return"
+              ? call("POST", "/purchase-orders/{purchase_order_id}/returns", request)
+              : call("POST", "/purchase-orders/{purchase_order_id}/corrections", request);
+          }),
   });
   return [h("p", null, h("strong", null, step === "receive" ? partiesOf(order) : order.supplier_name)), counting];
 }

@@ -19,10 +19,10 @@ import { avatar } from "../avatar.js";
 import { amountOf } from "../consignments/lines.js";
 import { nameCell } from "../goods/catalogue.js";
 import { usePictured } from "../goods/thumbnails.js";
-import { showUnits, unitsInput } from "../goods/units.js";
+import { showCost, showUnits, unitsInput } from "../goods/units.js";
 import { Section } from "../section.js";
 import { findOrAddSupplier } from "../suppliers/form.js";
-import { linesTotal, packsCell, showCost } from "./one.js";
+import { linesTotal, packsCell } from "./one.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"ReorderSuggestion"> & import("../goods/units.js").Measured} Suggestion */

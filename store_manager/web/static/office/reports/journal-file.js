@@ -9,6 +9,7 @@ import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { BillExportButton } from "../bills/export.js";
 import { Editor } from "../settings/editing.js";
 import { CloseFirst, mayClose } from "./month-closings.js";
 
@@ -39,6 +40,7 @@ export function JournalTools({ accounts, ...journal }) {
     { class: "buttons" },
     may("export_journal") && h("button", { type: "button", onClick: () => setOpen(true) }, t("export")),
     h(NumbersButton, { accounts }),
+    h(BillExportButton, { onDone: journal.onClosed }),
     isOpen && h(ExportDialog, { ...journal, onClose: () => setOpen(false) }),
   );
 }

@@ -12,7 +12,7 @@ import { texts } from "../../ui/texts.js";
 
 const t = texts("suppliers");
 
-const BLANK = { name: "", contact: "", email: "", phone: "", address: "", note: "" };
+const BLANK = { name: "", contact: "", email: "", phone: "", address: "", note: "", payment_days: "" };
 const USUAL_DAYS = { lead_days: 7, safety_days: 7, cover_days: 30 };
 
 /** Return all suppliers that the shop buys from, by name. */
@@ -94,6 +94,7 @@ export function SupplierForm({ supplier, onSaved, onClose }) {
           field(one, { kind: "whole", required: true, max: 365, hint: t(`${one}_hint`) }),
         ),
       ),
+      field("payment_days", { kind: "whole", max: 365, hint: t("payment_days_hint") }),
       field("note", { kind: "textarea", rows: 2, maxLength: 4000 }),
     ),
   );

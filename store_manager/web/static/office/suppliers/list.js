@@ -12,6 +12,8 @@ import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
+import { mayBill } from "../bills/parts.js";
+import { linkButton } from "../consignments/parts.js";
 import { showCount } from "../record-lists.js";
 import { SupplierForm } from "./form.js";
 
@@ -42,7 +44,12 @@ export function List() {
   }
   const options = STATUSES.map((one) => [one, t(`show_${one}`)]);
   return [
-    h(Heading, { title: t("title") }, h("button", { type: "button", onClick: () => setAdding(true) }, t("new"))),
+    h(
+      Heading,
+      { title: t("title") },
+      mayBill("list_open_bills") && linkButton(href("suppliers", "bills"), texts("bills")("to_pay")),
+      h("button", { type: "button", onClick: () => setAdding(true) }, t("new")),
+    ),
     list({
       label: t("title"),
       state,

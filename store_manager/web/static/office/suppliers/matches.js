@@ -5,19 +5,18 @@ import { call } from "../../ui/api.js";
 import { preciseMoney } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
-import { Action, Empty } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { icon } from "../icons.js";
 import { describeMatch, MatchDialog, nameItem } from "../import/matching.js";
-import { opener } from "../section.js";
+import { opener, Section } from "../section.js";
 
 /** @typedef {import("../../ui/api.js").Schema<"SupplierMatch">} Match */
 
 const t = texts("suppliers");
 
-/** @param {{ supplier: string }} props */
+/** The card is hidden while it is empty. @param {{ supplier: string }} props */
 export function Matches({ supplier }) {
   const [edited, setEdited] = useState(/** @type {Match | null} */ (null));
   const pages = usePages(
@@ -48,14 +47,19 @@ export function Matches({ supplier }) {
   }
 
   const mayChange = may("set_supplier_match");
-  return [
+  if (pages.data?.length === 0 || (!pages.data && !pages.error)) {
+    return null;
+  }
+  return h(
+    Section,
+    { title: t("matches") },
     list({
       label: t("matches"),
       rows: pages,
       wraps: true,
       keyOf: (match) => match.code,
       onOpen: mayChange ? setEdited : undefined,
-      empty: h(Empty, { title: t("no_matches"), text: t("no_matches_text"), picture: icon("file") }),
+      empty: null,
       columns: [
         { title: t("item"), cell: nameItem },
         {
@@ -77,5 +81,5 @@ export function Matches({ supplier }) {
         onAnswer: (answer) => change(edited, answer),
         onClose: () => setEdited(null),
       }),
-  ];
+  );
 }
