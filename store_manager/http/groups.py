@@ -22,7 +22,7 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "reports": (
         "Sales, margins, stock and the journal",
         (
-            *("reports", "breakdowns", "costs", "promotion-report", "stock reports"),
+            *("reports", "breakdowns", "costs", "promotion-report", "stock reports", "sell-through"),
             *("roll-forward", "journal", "period", "closings", "method change", "changes"),
         ),
     ),

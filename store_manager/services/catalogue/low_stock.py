@@ -51,8 +51,6 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Stock
     from store_manager.services.shop.values import Shop
 
-DEFAULT_LOW = 10
-
 FILLED_FOR = "low_stock_filled_for"
 """The metadata entry that says for which minimums the list `OWN` was last filled."""
 

@@ -19,7 +19,7 @@ _SECTIONS: tuple[tuple[dict[str, Any], tuple[tuple[Any, ...], ...]], ...] = (
             ("STICKY", "Sticky notes", "3.49", "1.40", 85),
             ("ENVELOPE", "Envelopes, pack of 25", "5.25", "2.30", 32),
             ("CARD-BDAY", "Birthday card", "5.95", "2.10", 47),
-            ("CARD-THANKS", "Thank-you card", "5.95", "2.10", 4),
+            ("CARD-THANKS", "Thank-you card", "5.95", "2.10", 4, {"low_stock_at": 10}),
             ("POSTCARD", "Postcard of Montréal", "1.75", "0.45", 120),
         ),
     ),
@@ -31,7 +31,7 @@ _SECTIONS: tuple[tuple[dict[str, Any], tuple[tuple[Any, ...], ...]], ...] = (
             ("PENCIL-HB", "Pencil HB", "1.25", "0.40", 210),
             ("PENCIL-SET", "Coloured pencils, set of 24", "19.95", "10.30", 13),
             ("MARKER", "Highlighter", "2.49", "0.95", 58),
-            ("ERASER", "Eraser", "1.49", "0.45", 0),
+            ("ERASER", "Eraser", "1.49", "0.45", 0, {"low_stock_at": 10}),
         ),
     ),
     (
@@ -49,7 +49,7 @@ _SECTIONS: tuple[tuple[dict[str, Any], tuple[tuple[Any, ...], ...]], ...] = (
         (
             ("BOOK-WALKS", "Twenty Walks in Montréal", "26.95", "16.20", 15),
             ("BOOK-BIRDS", "Birds of the St. Lawrence", "34.95", "21.00", 12),
-            ("BOOK-SOUPS", "Soupes d'hiver", "29.95", "18.00", 3),
+            ("BOOK-SOUPS", "Soupes d'hiver", "29.95", "18.00", 3, {"low_stock_at": 5}),
             ("BOOK-DRAW", "Learn to Draw", "21.95", "13.20", 17),
             ("BOOK-FOX", "Le renard et la lune", "14.95", "9.00", 22),
         ),

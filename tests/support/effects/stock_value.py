@@ -72,7 +72,7 @@ def list_movements(shop):
 def list_at_north(operation, url):
     @case(operation)
     def prepare(shop):
-        stocked_twice(shop)
+        shop.send("PATCH", f"/products/{stocked_twice(shop)}", {"low_stock_at": 10})
         return Call(f"{url}?limit=1", vary=NORTH)
 
 

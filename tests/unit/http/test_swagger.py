@@ -97,6 +97,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /stocks/reports/overview-stocks", "GET /stocks/reports/low-stock"),
         *("GET /stocks/{product_id}/locations", "POST /stocks/{product_id}/revaluations"),
         *("GET /stocks/reports/inventory", "GET /stocks/reports/write-offs", "GET /stocks/reports/unsold"),
+        "GET /stocks/reports/sell-through",
         *(f"GET /stocks/reports/roll-forward{part}" for part in ("", "/stocks", "/movements")),
         *(f"{method} /orders/{{order_id}}" for method in ("GET", "PATCH", "DELETE")),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "repeat")),

@@ -23,9 +23,6 @@ import { parseOptions } from "./values.js";
 
 const t = texts("products");
 
-/** As the server has it, in the units that the price is for. */
-const DEFAULT_MINIMUM = 10;
-
 /** @param {{ values: Values, measured: Measured & { pack_units?: number | null }, isNew: boolean }} props */
 export function ProductFields({ values, measured, isNew }) {
   const suppliersId = useId();
@@ -176,11 +173,9 @@ export function facetFields(values, placeholder) {
   ];
 }
 
-/** The field for a product's minimum, which names the one that applies without it. @param {Measured} measured */
+/** @param {Measured} measured */
 export function minimumField(measured) {
-  const usual = unitsInput(DEFAULT_MINIMUM * (measured.price_per ?? (measured.unit ? 1000 : 1)), measured);
-  const hint = t("low_stock_hint", { usual });
-  return h(Field, { name: "low_stock_at", ...unitsField(t("low_stock_at"), measured), placeholder: usual, hint });
+  return h(Field, { name: "low_stock_at", ...unitsField(t("low_stock_at"), measured), hint: t("low_stock_hint") });
 }
 
 export const taxClassOptions = () => [
