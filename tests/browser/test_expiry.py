@@ -7,14 +7,13 @@ from selenium.webdriver import Keys
 from tests.support.browser.till_driver import booked, open_counter, pay, scan, stock_of, total_is
 
 
-def test_a_grocer_receives_reduces_sells_and_writes_off(page, site, today):
-    milk, cream, ham = (site.product(0, price="4.00") for _ in range(3))
+def receive(page, days_left, today):
     page.open("/office#/delivery")
-    for product in (milk, cream, ham):
+    for product, _ in days_left:
         page.field("Scan a barcode").send_keys(product["barcode"] + Keys.ENTER)
         page.fill(f"Quantity of {product['name']}", "5")
     page.field("Enter expiry dates").click()
-    for product, days in ((milk, 1), (cream, -1), (ham, 3)):
+    for product, days in days_left:
         page.fill(f"Expiry date of {product['name']}", str(today + timedelta(days=days)))
     page.check("delivery-dates")
     page.resize(390)
@@ -23,6 +22,10 @@ def test_a_grocer_receives_reduces_sells_and_writes_off(page, site, today):
     page.click("Save the delivery")
     page.see("3 products were received.")
 
+
+def test_a_grocer_receives_reduces_sells_and_writes_off(page, site, today):
+    milk, cream, ham = (site.product(0, price="4.00") for _ in range(3))
+    receive(page, [(milk, 1), (cream, -1), (ham, 3)], today)
     page.click("Home")
     page.click("3 products expire soon")
     page.see("1 has expired", "About 5 left")

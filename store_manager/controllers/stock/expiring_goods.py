@@ -36,7 +36,15 @@ LINE = Representation(
     "ExpiringLine",
     {
         **shown_fields(Product, only=("product_id", "sku", "name"), under="product"),
-        **shown_details("options", "unit", "price_per", "open_price", under="product", required=True),
+        **shown_details(
+            "options",
+            "unit",
+            "price_per",
+            "open_price",
+            under="product",
+            only_with="product.has_details",
+            required=True,
+        ),
         "price": MoneyField(
             attribute=lambda line: line.product.price_at(clocks.now()),
             description="Its present price at this location",

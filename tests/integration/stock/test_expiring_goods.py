@@ -30,7 +30,7 @@ def adjust(api, product_id, delta, expires_on, reason="RECEIVED", **options):
 
 def deliver(api, product_id, delta, expires_on):
     line = {"product_id": product_id, "delta": delta, "reason": "RECEIVED", "expires_on": expires_on}
-    return api.call("POST", "/batches/adjustments", lines=[line])
+    return api.call("POST", "/batches/adjustments", status=207, lines=[line])
 
 
 def listed(api, product_id, query=""):
@@ -44,7 +44,7 @@ def test_the_list_follows_sales_an_undo_and_the_days(api, day, travel):
     deliver(api, cheese, 4000, day(20))
     mistake = deliver(api, cheese, 9000, day(1))
     api.sell({"product_id": cheese, "quantity": 700, "unit": "g"})
-    api.call("DELETE", f"/batches/{mistake['batch_id']}")
+    api.call("DELETE", f"/actions/{mistake['action_id']}", status=207)
     assert listed(api, cheese) == [(day(2), 1800)]
     assert listed(api, cheese, "days=20") == [(day(2), 1800), (day(20), 4000)]
     travel.by(days=25)
@@ -98,10 +98,10 @@ def test_a_purchase_order_brings_several_dates_and_a_correction_takes_its_own_ba
     api.call("POST", f"{url}/corrections", items=[{"product_id": milk, "quantity": 4}])
     assert listed(api, milk) == [(day(3), 3), (day(6), 2), (day(7), 5)]
     rest = {"number": order["number"], "items": [line | {"quantity": 1, "expires_on": day(2)}]}
-    batch = api.call("POST", "/batches/arrivals", lines=[rest])
+    batch = api.call("POST", "/batches/arrivals", status=207, lines=[rest])
     deliver(api, milk, 1, day(7))
     assert listed(api, milk)[0] == (day(2), 1)
-    api.call("DELETE", f"/batches/{batch['batch_id']}")
+    api.call("DELETE", f"/actions/{batch['action_id']}", status=207)
     assert listed(api, milk) == [(day(3), 3), (day(6), 2), (day(7), 6)]
 
 
@@ -127,6 +127,7 @@ def test_the_list_has_pages(api, day):
 def test_a_file_has_dates_as_people_type_them_and_none_is_guessed(api, header, cell, query, expected):
     file = f"Code,Received,{header}\n{shops.new_product(0).sku},6,{cell}\n"
     response = api.app.test_client().post(f"/spreadsheets?reference=Note{query}", data=file, content_type="text/csv")
+    assert response.status_code == 200, response.text
     [line] = response.json["lines"]
     if expected[0].isdigit():
         assert line["values"]["expires_on"] == expected

@@ -24,7 +24,7 @@ import { input, isOvertaken, nameProducts, overtakenNotice, requireOpen } from "
 
 /** @import { Consignment, Item } from "./lines.js" */
 /** @import { Area } from "./parts.js" */
-/** @typedef {{ product_id: string, quantity?: number, unit_cost?: string, free?: number, damaged?: number, already_counted?: number }} Counted */
+/** @typedef {{ product_id: string, quantity?: number, unit_cost?: string, free?: number, damaged?: number, already_counted?: number, expires_on?: string }} Counted */
 /** @typedef {{ body: { items: Counted[], note?: string, freight?: string, allow_more?: boolean, replace?: boolean }, version: number, summary: string[] }} Request */
 /**
  * @template {Consignment} C
