@@ -150,11 +150,15 @@ def show_delivery(stage: Stage) -> None:
 def show_stocktake(stage: Stage) -> None:
     """Count some products, and look at the differences."""
     stage.open("/office#/stocktake")
+    stage.press("stocktake.new")
+    stage.press("stocktake.start")
     for sku, difference in MISCOUNTED.items():
         stock = stage.shop.call("GET", f"/stocks/{stage.shop.find_product(sku)['product_id']}")
         _add_to_list(stage, sku, str(stock["quantity"] + difference))
-    stage.press("stocktake.book")
-    stage.page.see(stage.label("stocktake.count_again"))
+    stage.press("stocktake.save_shelf")
+    stage.page.see(stage.label("stocktake.shelf_saved"))
+    stage.press("stocktake.differences")
+    stage.page.see(stage.label("stocktake.afterwards"))
 
 
 def _add_to_list(stage: Stage, sku: str, quantity: str) -> str:

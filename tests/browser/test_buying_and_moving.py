@@ -313,10 +313,15 @@ def test_a_delivery_with_a_cost_and_a_count_go_to_the_chosen_location(page, site
     page.click("Save the delivery")
     page.see("1 product was received.")
     page.click("Stocktake")
+    page.click("New stocktake")
+    page.click("Start counting")
     page.see("Scan the first product")
     scan(page, tea)
+    page.field(f"Quantity of {tea['name']}")
+    page.click("Save shelf")
+    page.see("The shelf is saved.")
     page.click("Finish stocktake")
-    page.see("1 count differs from the stock")
+    page.see("Change the stock to these counts?")
     page.click("Finish stocktake")
     page.see("1 count was recorded.")
     # The shops share one cost: 10 at 1.00 and 4 at 2.50 are 20.00 for 14 units.
@@ -382,3 +387,23 @@ def test_a_supplier_replaces_goods_on_a_new_day_and_gets_a_new_name(page, site):
     scan(page, tea)
     page.wait(lambda: page.field(f"Unit cost of {tea['name']}").get_attribute("value") == "2.75", "the last price")
     page.check("last-price")
+
+
+@pytest.mark.usefixtures("chain")
+def test_an_arrival_asks_whether_its_goods_were_counted_and_the_movements_lead_to_it(page, site):
+    tea = site.product(cost="1.00")
+    key = dispatched(site, "/transfers", items=[item(tea, 5)], to="north", **{"from": "main"})
+    site.call("PUT", f"/stocks/{tea['product_id']}?location=north", {"quantity": 6})
+    page.open(f"/office#/transfers/{key}/receive")
+    page.fill(f"Quantity of {tea['name']}", "5")
+    page.click("Receive")
+    page.see("Were these goods already counted?", f"{tea['name']}: 6 more")
+    page.check("arrival-counted")
+    page.click("Receive")
+    page.see("Closed")
+    assert held(site, tea, "north")[0] == 6
+    page.open(f"/office#/stock/{tea['product_id']}")
+    page.see("Sent to North")
+    page.check("stock-movements")
+    page.click("Sent to North")
+    assert shown_url(page, "") == f"/{key}"

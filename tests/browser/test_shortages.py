@@ -114,18 +114,14 @@ def test_a_count_and_a_stocktake_go_below_the_reservations_after_a_question(page
     page.click("Save anyway")
     page.see("0 available", "1 short")
 
-    page.open("/office#/stocktake")
-    page.fill("Scan a barcode", tea["barcode"] + Keys.ENTER)
-    page.field(f"Quantity of {tea['name']}")
-    page.click("Finish")
+    stocktake_id = site.post("/stocktakes", {"name": "Tea"})["stocktake_id"]
+    site.post(f"/stocktakes/{stocktake_id}/shelves", {"items": items(tea, 1)})
+    page.open(f"/office#/stocktake/{stocktake_id}/differences")
     page.see("Less than is reserved: orders will wait.")
-    site.line.is_cut_by = "/batches/counts"
     page.click("Finish")
-    page.see("nothing is recorded twice")
-    site.line.mend()
-    page.reload()
+    page.see("Change the stock to these counts?")
     page.click("Finish")
-    page.see("Undo")
+    page.see("1 count was recorded.")
     assert figures(site, tea) == (1, 0, 2)
     page.open("/office#/sales")
     assert "Ready" in page.row(older["number"])

@@ -1,4 +1,4 @@
-"""Stock, deliveries and stocktakes in the back office, in a real browser."""
+"""Stock and deliveries in the back office, in a real browser."""
 
 import threading
 from datetime import timedelta
@@ -112,35 +112,6 @@ def test_a_damaged_unit_is_written_off_but_not_more_than_there_is(page, site):
     assert "-1" in page.row("Damaged Dropped").split()
     page.screenshot("stock-one")
     assert on_hand(site, product) == 2
-
-
-def test_a_stocktake_keeps_what_is_sold_between_counting_and_booking(page, site):
-    product = site.product(quantity=62)
-    page.open("/office#/stocktake")
-    scan(page, product["name"])
-    page.click(product["name"])
-    page.fill(f"Quantity of {product['name']}", "60")
-    page.check("stocktake")
-    items = [{"product_id": product["product_id"], "quantity": 2}]
-    site.post("/sales", {"items": items, "payments": [{"method": "CARD"}]})
-    page.click("Finish stocktake")
-    page.see("1 count differs from the stock")
-    assert f"{product['name']} Recorded as stock brought in 60 -2 58" in page.dialog()
-    page.check("stocktake-differences")
-    page.click("Back to the list")
-    assert on_hand(site, product) == 60
-    page.click("Finish stocktake")
-    page.see("1 count differs from the stock")
-    page.click("Finish stocktake")
-    page.see("1 count was recorded.")
-    assert page.row(product["name"]).endswith("60 -2 58")
-    assert on_hand(site, product) == 58
-
-    page.click("Undo")
-    page.see("Undo what was just recorded?")
-    page.click("Undo")
-    page.see("It is undone.")
-    assert on_hand(site, product) == 60
 
 
 def test_the_buyer_finds_the_goods_that_do_not_sell(page, site, travel):

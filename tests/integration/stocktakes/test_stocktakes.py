@@ -49,7 +49,7 @@ def test_shelves_add_up_once_and_a_sale_before_the_booking_is_deducted(api, cate
     assert [pick(one, "product_id from to") for one in stocktake.list("differences")] == [(tea, 8, 6)]
     assert stocktake.count(item(pot, 1), status=409)["code"] == "STOCKTAKE_STATE_CONFLICT"
     assert stocktake.count(item(tea, 2), item(mug, 10), item(tea, 1), name="Window", key="window") == window
-    count = api.get(f"/stocks/{tea}/movements")["movements"][1]
+    count = next(one for one in api.get(f"/stocks/{tea}/movements")["movements"] if one["reason"] == "COUNTED")
     assert (count["note"], pick(count["document"], "kind id")) == ("Year end", ("STOCKTAKE", booked["stocktake_id"]))
 
 
@@ -124,7 +124,7 @@ def test_a_clerk_sees_no_cost_and_corrects_only_their_own_shelf(app, api, catego
     stocktake = Stocktake(api, category=category)
     try:
         team = Team(app)
-        ada, bob = (team.till_of(team.add(name).json["staff_id"]) for name in ("Ada", "Bob"))
+        ada, bob = (team.till_of(team.add(name)) for name in ("Ada", "Bob"))
         url = ada.post(f"{stocktake.url}/shelves", json={"items": [item(tea, 1)]}).headers["Location"]
         statuses = [one.put(url, json={"items": [item(tea, 2)]}).status_code for one in (bob, ada, team.owner)]
         assert statuses == [403, 200, 200]

@@ -44,7 +44,7 @@ const VIEWS = [
   {
     name: "stocktake",
     group: "stock",
-    needs: "batch_counts",
+    needs: "list_stocktakes",
     takesScans: true,
     load: () => import("./stocktake/view.js"),
   },

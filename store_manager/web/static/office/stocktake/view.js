@@ -1,122 +1,94 @@
-// Counts goods while the shop sells. Each count has its time, and the store adds the movements since then.
+// Stocktakes: the list, the start of one, and the way to one. Several people count while the shop sells.
 
-import { call } from "../../ui/api.js";
-import { confirm } from "../../ui/dialog.js";
-import { money } from "../../ui/formats.js";
-import { h } from "../../ui/preact.js";
-import { table } from "../../ui/table.js";
+import { call, callOnce } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
+import { dateTime, number } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
+import { LocationChip } from "../../ui/list/chips.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad, usePages } from "../../ui/loading.js";
+import { isChain, locationName, useLocation } from "../../ui/locations.js";
+import { Empty, Notice } from "../../ui/notice.js";
+import { h, useState } from "../../ui/preact.js";
+import { go, href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { BATCH_TIMEOUT_MS, explainProblem, sendBatch } from "../goods/batches.js";
-import { nameOf } from "../goods/catalogue.js";
-import { MAX_BATCH_LINES } from "../goods/tally.js";
-import { TallyView } from "../goods/tally-view.js";
-import { parseUnits, showChange, showUnits } from "../goods/units.js";
-import { tipList } from "../section.js";
-
-/** @import { PlacedLine, Send } from "../goods/tally-view.js" */
+import { SelectionFields } from "../goods/facets.js";
+import { icon } from "../icons.js";
+import { DialogButton, loadedRecord } from "../record.js";
+import { OneShelf, OneStocktake, scopeOf, statusMark, titleOf } from "./one.js";
+import { formerTally } from "./shelf-draft.js";
 
 const t = texts("stocktake");
-const goods = texts("goods");
 
-/** @param {PlacedLine} line */
-const countOf = ({ product, typed, at, location, allowsShort }) => ({
-  product_id: product.product_id,
-  quantity: Number(parseUnits(typed, product)),
-  location,
-  counted_at: at,
-  allow_short: allowsShort || undefined,
-});
+/** @param {import("../../ui/routes.js").Route} route */
+export function View({ parts: [id, part, shelfId] }) {
+  return id ? h(Page, { key: id, id, part, shelfId }) : h(List, null);
+}
 
-/** @type {Send} */
-const send = (lines, reference, key, action_id) =>
-  sendBatch("counts", { action_id, reference: reference.trim() || undefined, lines: lines.map(countOf) }, { key });
+/** @param {{ id: string, part?: string, shelfId?: string }} props */
+function Page({ id, part, shelfId }) {
+  const load = useLoad(() => call("GET", "/stocktakes/{stocktake_id}", { path: { stocktake_id: id } }), []);
+  const { reload } = load;
+  return loadedRecord(load, [href("stocktake"), t("title")], (stocktake) =>
+    shelfId ? h(OneShelf, { key: shelfId, stocktake, shelfId, reload }) : h(OneStocktake, { stocktake, part, reload }),
+  );
+}
 
-/** @param {PlacedLine[]} lines @param {boolean} allowsShort */
-async function preview(lines, allowsShort) {
-  const results = [];
-  for (let start = 0; start < lines.length; start += MAX_BATCH_LINES) {
-    const body = {
-      lines: lines.slice(start, start + MAX_BATCH_LINES).map((line) => countOf({ ...line, allowsShort })),
-    };
-    const options = { query: { preview: true, with_differences: true }, timeoutMs: BATCH_TIMEOUT_MS, body };
-    results.push(...(await call("POST", "/batches/counts", options)).lines);
+function List() {
+  const location = useLocation();
+  const rows = usePages(
+    async (cursor) => {
+      const { stocktakes, next } = await call("GET", "/stocktakes", { query: { location, cursor } });
+      return { rows: stocktakes, next };
+    },
+    [location],
+  );
+  const hasOpen = Boolean(rows.data?.some((one) => one.status === "OPEN"));
+  const dialog = (/** @type {() => void} */ onClose) => h(Start, { location, hasOpen, onClose });
+  return [
+    h(
+      Heading,
+      { title: t("title") },
+      h(LocationChip, null),
+      may("start_stocktake") && h(DialogButton, { label: t("new"), dialog, class: "" }),
+    ),
+    formerTally(location).draft.lines.length > 0 && h(Notice, { kind: "warn" }, t("former_list")),
+    list({
+      label: t("title"),
+      rows,
+      empty: h(Empty, { picture: icon("scan"), title: t("none"), text: t("none_text") }),
+      keyOf: (one) => String(one.stocktake_id),
+      linkTo: (one) => href("stocktake", String(one.stocktake_id)),
+      columns: [
+        { title: t("title"), isLong: true, cell: titleOf, note: (one) => one.name && scopeOf(one) },
+        { title: t("started_at"), place: "note", cell: (one) => dateTime(one.created_at) },
+        { title: t("shelves"), isNumber: true, cell: (one) => number(one.shelves) },
+        { title: t("status"), place: "mark", cell: statusMark },
+      ],
+    }),
+  ];
+}
+
+/** @param {{ location: string, hasOpen: boolean, onClose: () => void }} props */
+function Start({ location, hasOpen, onClose }) {
+  const form = useForm({ name: "" });
+  const [scope, setScope] = useState({});
+  /** @param {Record<string, any>} values */
+  async function onSubmit({ name }) {
+    const started = await callOnce("POST", "/stocktakes", { body: { name: name ?? undefined, location, ...scope } });
+    go("stocktake", String(started.stocktake_id));
   }
-  return results.map(({ from, to, problem, difference }, index) => ({
-    product: lines[index].product,
-    // Units that were sold ahead are a stock below zero.
-    before: difference ? Number(to?.quantity) - difference.quantity : Number(from?.quantity ?? 0),
-    after: Number(to?.quantity ?? 0),
-    difference,
-    problem: /** @type {{ code: string } | null} */ (problem),
-    allowsShort,
-  }));
-}
-
-/** Return the lines that would change a stock, or be refused. @param {PlacedLine[]} lines */
-async function findDifferences(lines) {
-  const rows = await preview(lines, false);
-  const belowReserved = lines.filter((_, index) => rows[index].problem?.code === "COUNT_BELOW_RESERVED");
-  const short = await preview(belowReserved, true);
-  return rows
-    .map((row) => short.find((one) => one.product === row.product && !one.problem) ?? row)
-    .filter(({ before, after, problem }) => problem || before !== after);
-}
-
-/** Show what the counts would change, and ask whether to book them. @param {PlacedLine[]} lines */
-async function review(lines) {
-  const rows = await findDifferences(lines);
-  const matching = lines.length - rows.length;
-  const differences = table({
-    label: t("differences"),
-    rows,
-    columns: [
-      {
-        title: goods("product"),
-        cell: ({ product, problem, allowsShort, difference }) => [
-          h(
-            "div",
-            { class: "named" },
-            nameOf(product),
-            difference && h("span", { class: "soft small" }, t(`as_${difference.booked_as}`)),
-          ),
-          allowsShort && h("span", { class: "failure" }, t("below_reserved")),
-          problem && h("span", { class: "failure" }, explainProblem(problem)),
-        ],
-      },
-      { title: t("in_stock"), isNumber: true, cell: (row) => !row.problem && showUnits(row.before, row.product) },
-      {
-        title: goods("difference"),
-        isNumber: true,
-        cell: (row) => !row.problem && h("strong", null, showChange(row.after - row.before, row.product)),
-      },
-      {
-        title: t("afterwards"),
-        isNumber: true,
-        isWide: true,
-        cell: (row) => !row.problem && showUnits(row.after, row.product),
-      },
-      rows.some((row) => row.difference?.value) && {
-        title: t("value"),
-        isNumber: true,
-        cell: ({ difference }) => difference && (difference.value === null ? "–" : money(difference.value)),
-      },
-    ],
-  });
-  const isConfirmed = await confirm({
-    title: rows.length > 0 ? t("differing", { count: rows.length }) : t("no_difference"),
-    text: matching > 0 ? t("matching", { count: matching }) : undefined,
-    content: rows.length > 0 && differences,
-    cancel: t("count_again"),
-    action: t("book"),
-  });
-  return isConfirmed ? rows.filter((row) => row.allowsShort).map((row) => row.product.product_id) : null;
-}
-
-export function View() {
-  const tips = tipList([
-    ["sales", t("tip_sales")],
-    ["stock", t("tip_all_units")],
-    ["check", t("tip_uncounted")],
-  ]);
-  return h(TallyView, { area: "stocktake", send, review, tips });
+  return h(
+    Dialog,
+    { title: isChain() ? `${t("new")} – ${locationName(location)}` : t("new"), onClose },
+    h(
+      Form,
+      { form, submit: t("start"), onSubmit, onCancel: onClose },
+      hasOpen && h(Notice, { kind: "warn" }, t("other_is_open")),
+      h(Field, { name: "name", label: t("name"), maxLength: 100 }),
+      h(SelectionFields, { value: scope, onChange: setScope }),
+    ),
+  );
 }
