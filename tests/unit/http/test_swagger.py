@@ -172,6 +172,10 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("POST /quotes", "GET /quotes", "GET /quotes/{quote_id}", "GET /quotes/{quote_id}/quote.html"),
         *("POST /quotes/{quote_id}/withdrawal", "POST /quotes/{quote_id}/mails"),
         *("GET /mails", "GET /mails/{mail_id}", "POST /mails/{mail_id}/retry"),
+        *("POST /stocktakes", "GET /stocktakes", "GET /stocktakes/{stocktake_id}", "DELETE /stocktakes/{stocktake_id}"),
+        *(f"GET /stocktakes/{{stocktake_id}}/{name}" for name in ("shelves", "differences", "uncounted")),
+        *(f"POST /stocktakes/{{stocktake_id}}/{name}" for name in ("shelves", "booking")),
+        *(f"{method} /stocktakes/{{stocktake_id}}/shelves/{{shelf_id}}" for method in ("GET", "PUT")),
         *("GET /mail-sending", "POST /mail-sending/resumption"),
         *("GET /reorder-suggestions", "POST /reorder-suggestions/draft"),
         *(f"{method} /{kind}" for method in ("GET", "POST") for kind in ("transfers", "purchase-orders")),
@@ -252,7 +256,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
                 "POST .*/((?<!quote/)mails|ready-mails|(?<!account/)invoices|"
-                "payment|fulfilment|(cancellations|repeat)(/preview)?|review|voids|drawer-openings|.*_id./closing)",
+                "booking|payment|fulfilment|(cancellations|repeat)(/preview)?|review|voids|drawer-openings|.*_id./closing)",
                 name,
             )
             assert bodies[0]["required"] == (not is_optional), name
@@ -374,7 +378,7 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
         if name in ("POST /staff", "POST /staff/first-owner"):  # a name exists once
             continue
         safe_to_repeat = ("/gift-cards", "/lookup", "/closing", "/quote", "/preview", "/restoration", "/review")
-        if name.endswith((*safe_to_repeat, "/credit-note-waivers", "/overlaps")):
+        if name.endswith((*safe_to_repeat, "/credit-note-waivers", "/overlaps", "/booking")):
             continue
         if name == "POST /gift-cards/{card_id}/code":  # a repeat gives another code, and moves no money
             continue
