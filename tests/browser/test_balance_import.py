@@ -15,6 +15,7 @@ def test_gift_cards_come_in_after_a_question_and_are_undone(page, site, tmp_path
     page.see("The import is done.")
     assert site.post("/gift-cards/lookup", {"code": code})["balance"] == "20.00"
     page.click("Undo", row=file.name)
-    page.click("Undo the import")
+    page.see("Loses its 20.00")
+    page.click("Undo")
     page.see("1 row is undone.")
     assert site.post("/gift-cards/lookup", {"code": code})["balance"] == "0.00"

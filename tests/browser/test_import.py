@@ -34,7 +34,9 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     assert on_hand(site, find(site, new)) == 7
 
     page.click("Undo", row=file.name)
-    page.click("Undo the import")
+    page.see("2 will change", "Will be archived", "7 → 0", "<b>Mug</b> → Cup")
+    page.check("undo-preview-phone")
+    page.click("Undo")
     page.see("2 rows are undone.")
     assert (find(site, new), find(site, known["sku"])["name"]) == (None, "Cup")
     page.wait(lambda: "Undone" in page.row(file.name), "the mark")
@@ -56,8 +58,26 @@ def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_previ
 
     site.post("/batches/prices", {"lines": [{"sku": tea["sku"], "price": "8.00"}]})
     page.click("Undo", row=file.name)
-    page.click("Undo the import")
+    page.see("1 can’t be undone", "Somebody has changed it since.")
+    page.click("Try anyway")
     page.wait(lambda: "Not undone" in page.row(file.name), "the mark of a refused undo")
+
+
+def test_two_deliveries_under_one_reference_are_two_rows(page, site):
+    reference, (tea, mug, jar) = unique_word(), (site.product(quantity=0, name=name) for name in ("Tea", "Mug", "Jar"))
+    for note, goods in (("Monday", [tea, jar]), ("Tuesday", [mug])):
+        lines = [{"sku": product["sku"], "delta": 6, "reason": "RECEIVED"} for product in goods]
+        site.post("/batches/adjustments", {"reference": reference, "note": note, "lines": lines})
+    site.post("/batches/counts", {"lines": [{"sku": jar["sku"], "quantity": 5}]})
+    page.open("/office#/import")
+    page.click("Undo", row=f"{reference} · Monday")
+    page.see("1 will change", "6 → 0", "1 can’t be undone", jar["sku"])
+    page.check("undo-preview")
+    page.click("Undo")
+    page.see("1 row is undone.")
+    assert [on_hand(site, product) for product in (tea, mug, jar)] == [0, 6, 5]
+    page.wait(lambda: "Partly undone" in page.row(f"{reference} · Monday"), "the mark")
+    assert "Imported" in page.row(f"{reference} · Tuesday")
 
 
 def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):

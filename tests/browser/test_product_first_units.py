@@ -12,10 +12,11 @@ def books_of(site, sku):
     return site.get(f"/stocks/{product['product_id']}")["quantity"], figures
 
 
-def undo(page, title, outcome="The edit was undone."):
+def undo(page, title, outcome="The edit was undone.", answer="Undo"):
     page.open("/office#/products/edits")
     page.click("Undo", row=title)
-    page.click("Undo")
+    page.see(f"Undo “{title}”?")
+    page.click(answer)
     page.see(outcome)
 
 
@@ -73,12 +74,12 @@ def test_owned_variants_are_a_first_count_that_can_become_a_delivery_after_a_sal
         "/sales", {"items": [{"product_id": variant["product_id"], "quantity": 1}], "payments": [{"method": "CARD"}]}
     )
     title = f"{word} : 1 nouvelle variante · Already owned"
-    undo(page, title, "Nothing was undone.")
+    undo(page, title, "Nothing was undone.", "Try anyway")
     page.see("receive them first and then undo again")
     page.open("/office#/products")
     page.click("Latest edits")
     page.see(title)
-    assert "Undone" not in page.row(title)
+    assert "Not undone" in page.row(title)
 
     site.post(f"/stocks/{variant['product_id']}/adjustments", {"delta": 12, "reason": "RECEIVED"})
     undo(page, title)

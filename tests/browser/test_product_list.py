@@ -112,6 +112,9 @@ def test_an_interrupted_edit_offers_its_undo_instead_of_raising_the_prices_again
     site.line.mend()
     page.click("Back")
     page.see("The edit was interrupted.", "$11.00")
+    page.click("Find it to undo it")
+    page.click("Undo", row="Price: +10% (1 product)")
+    page.see("11.00 → 10.00")
     page.click("Undo")
     page.see("The edit was undone.")
     assert read(site, product)["price"] == "10.00"
@@ -147,11 +150,13 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     page.see("1 product was archived.")
     page.see_no(products[0]["name"])
     page.click("Undo")
+    page.see("Will be on sale again")
+    page.click("Undo")
     page.see("The edit was undone.", products[0]["name"])
 
     page.click("Latest edits")
     page.click("Undo", row="Price: +10% (3 products)")
-    page.see("What somebody has changed since stays")
+    page.see("11.00 → 10.00")
     page.click("Undo")
     page.see("The edit was undone.")
     page.wait(lambda: page.find("button", "Undo again", "Price: +10% (3 products)"), "the undone edit")
@@ -174,7 +179,7 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     site.post("/batches/products", {"reference": category, "lines": [{"sku": products[0]["sku"], "price": 9}]})
     page.click("Import and export")
     page.see(category)
-    assert "Edit of several products" not in page.text(), "its button would undo all edits at once"
+    assert "Edit of several products" not in page.text(), "the edits have their own list"
 
 
 @pytest.mark.usefixtures("chain")

@@ -181,7 +181,7 @@ def test_the_former_view_of_prices_leads_to_the_list_where_its_changes_can_still
     assert "$8.00" in page.row(product["name"])
     page.click("Latest edits")
     page.click("Undo", row=category)
-    page.see("What somebody has changed since")
+    page.see("8.00 → 10.00")
     page.click("Undo")
     page.see("The edit was undone")
     assert site.get(url_of(product))["price"] == "10.00"
