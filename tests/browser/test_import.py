@@ -34,7 +34,7 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     assert on_hand(site, find(site, new)) == 7
 
     page.click("Undo", row=file.name)
-    page.see("2 will change", "Will be archived", "7 → 0", "<b>Mug</b> → Cup")
+    page.see("2 rows will change", "Will be archived", "7 → 0", "<b>Mug</b> → Cup")
     page.check("undo-preview-phone")
     page.click("Undo")
     page.see("2 rows are undone.")
@@ -58,7 +58,7 @@ def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_previ
 
     site.post("/batches/prices", {"lines": [{"sku": tea["sku"], "price": "8.00"}]})
     page.click("Undo", row=file.name)
-    page.see("1 can’t be undone", "Somebody has changed it since.")
+    page.see("Somebody has changed it since.")
     page.click("Try anyway")
     page.wait(lambda: "Not undone" in page.row(file.name), "the mark of a refused undo")
 
@@ -71,7 +71,7 @@ def test_two_deliveries_under_one_reference_are_two_rows(page, site):
     site.post("/batches/counts", {"lines": [{"sku": jar["sku"], "quantity": 5}]})
     page.open("/office#/import")
     page.click("Undo", row=f"{reference} · Monday")
-    page.see("1 will change", "6 → 0", "1 can’t be undone", jar["sku"])
+    page.see("1 row will change", "6 → 0", "A later count", jar["sku"])
     page.check("undo-preview")
     page.click("Undo")
     page.see("1 row is undone.")

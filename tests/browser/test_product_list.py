@@ -95,6 +95,12 @@ def test_a_list_works_by_keys_and_is_found_again_as_it_was_left(page, site):
     assert run("return location.hash") == "#/products?sort=-price"
 
 
+def undo(page, change, **where):
+    page.click("Undo", **where)
+    page.see(change)
+    page.click("Undo")
+
+
 def test_an_interrupted_edit_offers_its_undo_instead_of_raising_the_prices_again(page, site):
     product = site.product(price="10.00")
     page.open("/office#/products")
@@ -113,9 +119,7 @@ def test_an_interrupted_edit_offers_its_undo_instead_of_raising_the_prices_again
     page.click("Back")
     page.see("The edit was interrupted.", "$11.00")
     page.click("Find it to undo it")
-    page.click("Undo", row="Price: +10% (1 product)")
-    page.see("11.00 → 10.00")
-    page.click("Undo")
+    undo(page, "11.00 → 10.00", row="Price: +10% (1 product)")
     page.see("The edit was undone.")
     assert read(site, product)["price"] == "10.00"
 
@@ -149,15 +153,11 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     page.click("Archive 1 product")
     page.see("1 product was archived.")
     page.see_no(products[0]["name"])
-    page.click("Undo")
-    page.see("Will be on sale again")
-    page.click("Undo")
+    undo(page, "Will be on sale again")
     page.see("The edit was undone.", products[0]["name"])
 
     page.click("Latest edits")
-    page.click("Undo", row="Price: +10% (3 products)")
-    page.see("11.00 → 10.00")
-    page.click("Undo")
+    undo(page, "11.00 → 10.00", row="Price: +10% (3 products)")
     page.see("The edit was undone.")
     page.wait(lambda: page.find("button", "Undo again", "Price: +10% (3 products)"), "the undone edit")
     page.check("product-edits")

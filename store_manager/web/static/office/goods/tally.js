@@ -17,7 +17,7 @@ import { parseUnits, unitsInput } from "./units.js";
  * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null, waiting?: import("./picker.js").KeptScan[] }} Draft
  */
 /** @typedef {(lines: Line[], reference: string, key: string, actionId?: string) => Promise<Schema<"Batch">>} Send */
-/** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string, batch: Schema<"Batch"> }} Booked */
+/** @typedef {{ line: Line, result: Schema<"BatchLine">, batch: Schema<"Batch"> }} Booked */
 
 export const MAX_BATCH_LINES = 100;
 
@@ -121,7 +121,6 @@ export class Tally {
       const results = sent.map((line, index) => ({
         line,
         result: batch.lines[index],
-        batchId: String(batch.batch_id),
         batch,
       }));
       const refused = results

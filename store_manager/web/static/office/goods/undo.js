@@ -42,7 +42,7 @@ export async function askToUndo(actionId, title, run = withoutProgress) {
     text: changed.count ? undefined : t(refused.count ? "all_refused" : "nothing"),
     content: h(
       "div",
-      { class: "stack" },
+      { class: "stack undo-preview" },
       listLines(refused, t("stay", { count: refused.count }), t("why"), describeRefusal),
       listLines(changed, t("go_back", { count: changed.count }), t("change"), describeChange),
     ),
@@ -96,13 +96,13 @@ function listLines({ count, lines }, label, column, describe) {
     h(
       "section",
       null,
-      h("h3", null, label),
+      h("h3", null, h("span", { class: lines[0].problem ? "mark warn" : "mark" }, label)),
       table({
         label,
         rows: lines,
         columns: [
           { title: t(`subject_${lines[0].subject}`), cell: nameCell },
-          { title: column, cell: (line) => h("span", { class: line.problem ? "failure" : "" }, describe(line)) },
+          { title: column, cell: describe },
         ],
       }),
       count > lines.length && h("p", { class: "soft" }, texts("import")("further", { count: count - lines.length })),

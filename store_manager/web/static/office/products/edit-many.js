@@ -9,6 +9,7 @@ import { money, number } from "../../ui/formats.js";
 import { currentLocation, isChain, isLimited, locationName, MAIN, openLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
