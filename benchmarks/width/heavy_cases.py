@@ -59,7 +59,7 @@ class Writes:
 
     def list_series(self) -> dict[str, Callable[[], Steps]]:
         """Return the series by name. The purchase comes first, so that the others find their goods."""
-        series = (self.purchase, self.sale, self.order, self.transfer, self.batches, self.closing)
+        series = (self.purchase, self.sale, self.order, self.transfer, self.stocktake, self.batches, self.closing)
         return {one.__name__: one for one in series}
 
     def purchase(self) -> Steps:
@@ -101,6 +101,17 @@ class Writes:
             path = f"/transfers/{created['transfer_id']}"
             yield from self._send("transfer: dispatch", "POST", f"{path}/dispatch", {})
             yield from self._send("transfer: arrivals", "POST", f"{path}/arrivals", {"items": self._items})
+
+    def stocktake(self) -> Steps:
+        """Count a shelf, read the lists of the whole location, book it, and take it back."""
+        if started := (yield from self._send("stocktake", "POST", "/stocktakes", {"name": "Shelf"})):
+            path = f"/stocktakes/{started['stocktake_id']}"
+            items = [item | {"quantity": 500} for item in self._items]
+            yield from self._send("stocktake: shelf", "POST", f"{path}/shelves", {"items": items})
+            for part in ("differences", "uncounted"):
+                yield from self._send(f"stocktake: {part}", "GET", f"{path}/{part}")
+            if booked := (yield from self._send("stocktake: booking", "POST", f"{path}/booking", {})):
+                yield from self._send("stocktake: undo", "DELETE", f"/actions/{booked['action_id']}")
 
     def batches(self) -> Steps:
         """Send a batch of each kind, and take them back, the newest first."""
