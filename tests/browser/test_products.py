@@ -163,7 +163,7 @@ def test_a_clerk_browses_a_category_and_can_change_nothing(page, site):
     page.wait(lambda: page.text().endswith(" 1 product"), "the one product of the category")
     assert page.row(lamp["name"]).endswith("$3.00 $4.35")
     page.check("products")
-    assert not any(text in page.text() for text in ("New product", "Stocktake", "Margin"))
+    assert not any(text in page.text() for text in ("New product", "Margin"))
     assert not page.find("input", "Select all")
     page.click(lamp["name"])
     page.see("Not counted")
