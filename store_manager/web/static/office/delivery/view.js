@@ -49,7 +49,7 @@ export function View({ parts: [part] }) {
     return h(Document, null);
   }
   const buttons = mayRead && linkButton(href("delivery", "file"), t("from_file"));
-  return h(TallyView, { area: "delivery", send, buttons }, h(Expected, null), h(Invoiced, null));
+  return h(TallyView, { send, buttons }, h(Expected, null), h(Invoiced, null));
 }
 
 /** A supplier's document takes the place of the scans. */

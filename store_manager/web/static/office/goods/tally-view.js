@@ -1,10 +1,9 @@
-// The screen of a delivery or a stocktake: scan, correct the quantities, book, and see what was booked.
+// The screen of a delivery: scan, correct the quantities, book, and see what was booked.
 
 import { linesOfStyle, sharedValue } from "../../shared/families.js";
 import { putAside } from "../../shared/orders/put-aside.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
-import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { LocationChip } from "../../ui/list/chips.js";
 import { MAIN, useLocation } from "../../ui/locations.js";
@@ -48,24 +47,22 @@ export const isMeant = async (units, product) =>
   });
 
 /**
- * `area` names the texts and the stored list, of which each location has its own.
- * `review` returns the ids of the products that may fall below their reservations, or null to book nothing.
- * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<string[] | null>, buttons?: ComponentChildren, tips?: ComponentChildren, children?: ComponentChildren }} props
+ * Each location has its own stored list.
+ * @param {{ send: Send, buttons?: ComponentChildren, children?: ComponentChildren }} props
  */
-export function TallyView({ area, send, review, buttons, tips, children }) {
-  const own = texts(area);
-  const isCount = area === "stocktake";
+export function TallyView({ send, buttons, children }) {
+  const own = texts("delivery");
   const current = useLocation();
   const location = current === MAIN ? undefined : current;
-  const tally = useTally(location ? `${area}.${location}` : area);
+  const tally = useTally(location ? `delivery.${location}` : "delivery");
   const styles = useStyles();
-  const setsCosts = !isCount && may("report_margins");
+  const setsCosts = may("report_margins");
   const [isScanning, setScanning] = useState(false);
   const [isBooking, setBooking] = useState(false);
   const [booked, setBooked] = useState(/** @type {Booked[]} */ ([]));
   const { lines, reference, extras, pending } = tally.draft;
   const disabled = Boolean(pending);
-  const dates = useExpiryDates(tally, area === "delivery");
+  const dates = useExpiryDates(tally, true);
   useLayoutEffect(focusPicker, []);
   useEffect(() => setBooked([]), [tally]);
 
@@ -76,7 +73,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
   /** @param {Line} line */
   function isValid({ typed, product }) {
     const units = parseUnits(typed, product);
-    return units !== null && units >= (isCount ? 0 : 1) && units <= MAX_UNITS;
+    return units !== null && units >= 1 && units <= MAX_UNITS;
   }
 
   /** @param {Item & { tracked?: boolean | null }} product @param {number | null} units */
@@ -123,14 +120,9 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       cost: costOf(line) ?? undefined,
       expiresOn: dates.dayOf(line.product),
     });
-    const shortIds = review && !pending ? await review(lines.map(place)) : [];
-    if (!shortIds) {
-      return;
-    }
     if (JSON.stringify(tally.draft.lines) !== JSON.stringify(lines)) {
       throw new Mistake(t("list_changed"));
     }
-    tally.edit({ lines: lines.map((line) => ({ ...line, allowsShort: shortIds.includes(line.product.product_id) })) });
     styles.clear();
     setBooked([]);
     setBooking(true);
@@ -160,25 +152,6 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       line.product.unit && `/${priceUnitOf(line.product)}`,
     );
 
-  /** @param {Line} line */
-  const quantityCell = (line) =>
-    h(
-      "span",
-      { class: "amount" },
-      h("input", {
-        value: line.typed,
-        disabled,
-        inputMode: line.product.unit ? "decimal" : "numeric",
-        autocomplete: "off",
-        "aria-label": t("quantity_of", { name: nameOf(line.product) }),
-        "aria-invalid": !isValid(line),
-        onInput: (event) => tally.type(line.product, event.currentTarget.value),
-        onFocus: (event) => event.currentTarget.select(),
-        onKeyDown: (event) => event.key === "Enter" && focusPicker(),
-      }),
-      unitOf(line.product),
-    );
-
   /** @param {Line[]} rows */
   const drawLines = (rows) =>
     table({
@@ -193,8 +166,7 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
             problem && h("span", { class: "failure", role: "alert" }, explainProblem(problem)),
           ],
         },
-        isCount && { title: own("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
-        { title: own("quantity"), cell: quantityCell },
+        { title: own("quantity"), cell: (line) => quantityCell(tally, line, isValid(line), disabled) },
         dates.isShown && { title: dates.title, cell: (line) => dates.input(line.product) },
         setsCosts && { title: own("cost"), isWide: true, cell: costCell },
         {
@@ -224,15 +196,14 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
     drawLines,
     showsLines: dates.isShown,
     fieldsOf: setsCosts ? styleCost : undefined,
-    location: isCount ? undefined : current,
-    takesZero: isCount,
+    location: current,
     disabled,
   });
 
   const end = h(
     "div",
     { class: "scanned-end" },
-    area === "delivery" &&
+    true &&
       h(SupplierChoice, { value: extras.supplier ?? "", disabled, onChange: (id) => tally.typeExtra("supplier", id) }),
     h(
       "label",
@@ -261,14 +232,33 @@ export function TallyView({ area, send, review, buttons, tips, children }) {
       { class: "card stack scanned" },
       h(Picker, { onPick, onBusy: setScanning, styles }),
       pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
-      lines.length + styles.chosen.length + booked.length === 0 && [scanPrompt(own("empty"), own("explanation")), tips],
+      lines.length + styles.chosen.length + booked.length === 0 && scanPrompt(own("empty"), own("explanation")),
       list,
       lines.length > 0 && [dates.choice, end],
       booked.length > 0 &&
-        h(Result, { key: booked[0].batch.batch_id, booked, isCount, title: own("booked", { count: booked.length }) }),
+        h(Result, { key: booked[0].batch.batch_id, booked, title: own("booked", { count: booked.length }) }),
     ),
   ];
 }
+
+/** The field for the quantity of a line. @param {Tally} tally @param {Line} line @param {boolean} isValid @param {boolean} disabled */
+export const quantityCell = (tally, line, isValid, disabled) =>
+  h(
+    "span",
+    { class: "amount" },
+    h("input", {
+      value: line.typed,
+      disabled,
+      inputMode: line.product.unit ? "decimal" : "numeric",
+      autocomplete: "off",
+      "aria-label": t("quantity_of", { name: nameOf(line.product) }),
+      "aria-invalid": !isValid,
+      onInput: (event) => tally.type(line.product, event.currentTarget.value),
+      onFocus: (event) => event.currentTarget.select(),
+      onKeyDown: (event) => event.key === "Enter" && focusPicker(),
+    }),
+    unitOf(line.product),
+  );
 
 /** Stands in place of the scans until the first one. @param {string} title @param {string} [text] */
 export const scanPrompt = (title, text) => h(Empty, { picture: icon("scan"), title, text });
@@ -304,8 +294,8 @@ export function useTally(name) {
   return tally;
 }
 
-/** @param {{ booked: Booked[], isCount: boolean, title: string }} props */
-function Result({ booked, isCount, title }) {
+/** @param {{ booked: Booked[], title: string }} props */
+function Result({ booked, title }) {
   const [kept, setKept] = useState(/** @type {string[] | null} */ (null));
   async function undo() {
     const outcome = await askToUndo(actionOf(booked[0].batch), t("undo_question"));
@@ -322,7 +312,7 @@ function Result({ booked, isCount, title }) {
   const rows = inOrder.map(({ line: { product, typed }, result }) => {
     const before = Number(result.from?.quantity ?? 0);
     const after = Number(result.to?.quantity ?? 0);
-    const change = isCount ? after - before : Number(parseUnits(typed, product));
+    const change = Number(parseUnits(typed, product));
     // A delivery first covers the units that were sold while the stock had none.
     return { product, before, after, change, soldAhead: before + change - after };
   });
@@ -347,7 +337,7 @@ function Result({ booked, isCount, title }) {
     h(
       "div",
       { class: "buttons" },
-      !isCount && labelsButton(rows.map((row) => ({ product_id: row.product.product_id, copies: row.change }))),
+      labelsButton(rows.map((row) => ({ product_id: row.product.product_id, copies: row.change }))),
       may("undo_action") && h(Action, { run: undo, class: "quiet" }, t("undo")),
     ),
   ];

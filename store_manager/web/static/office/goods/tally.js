@@ -10,7 +10,7 @@ import { parseUnits, unitsInput } from "./units.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Pick<Schema<"CompactProduct">, "product_id" | "name" | "sku" | "unit" | "options"> & Partial<Pick<Schema<"CompactProduct">, "price_per" | "family" | "photo_id">>} Item */
-/** @typedef {{ product: Item, typed: string, at: string, allowsShort?: boolean, problem?: Schema<"Problem"> }} Line */
+/** @typedef {{ product: Item, typed: string, at: string, problem?: Schema<"Problem"> }} Line */
 /** @typedef {{ key: string, ids: string[], actionId?: string, request?: any }} Pending */
 /**
  * `extras` has what else was typed: a value of a line by a name that ends with its product's id, or a value of the whole list by its name.

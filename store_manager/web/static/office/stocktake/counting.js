@@ -11,8 +11,8 @@ import { texts } from "../../ui/texts.js";
 import { nameCell, nameOf } from "../goods/catalogue.js";
 import { focusPicker, Picker } from "../goods/picker.js";
 import { StyleList, useStyles } from "../goods/styles.js";
-import { isMeant, removeButton, scanPrompt, useTally } from "../goods/tally-view.js";
-import { parseUnits, unitOf } from "../goods/units.js";
+import { isMeant, quantityCell, removeButton, scanPrompt, useTally } from "../goods/tally-view.js";
+import { parseUnits } from "../goods/units.js";
 import { tipList } from "../section.js";
 import { draftName, formerTally, hasChanges, MAX_SHELF_LINES, openShelf, saveShelf } from "./shelf-draft.js";
 
@@ -125,25 +125,6 @@ export function Counting({ stocktake, shelf, names = [], onEnd }) {
     onEnd();
   }
 
-  /** @param {Line} line */
-  const quantityCell = (line) =>
-    h(
-      "span",
-      { class: "amount" },
-      h("input", {
-        value: line.typed,
-        disabled,
-        inputMode: line.product.unit ? "decimal" : "numeric",
-        autocomplete: "off",
-        "aria-label": goods("quantity_of", { name: nameOf(line.product) }),
-        "aria-invalid": !isValid(line),
-        onInput: (event) => tally.type(line.product, event.currentTarget.value),
-        onFocus: (event) => event.currentTarget.select(),
-        onKeyDown: (event) => event.key === "Enter" && focusPicker(),
-      }),
-      unitOf(line.product),
-    );
-
   /** @param {Line[]} rows */
   const drawLines = (rows) =>
     table({
@@ -159,7 +140,7 @@ export function Counting({ stocktake, shelf, names = [], onEnd }) {
           ],
         },
         { title: t("counted_at"), isWide: true, cell: (line) => dateTime(line.at) },
-        { title: t("quantity"), cell: quantityCell },
+        { title: t("quantity"), cell: (line) => quantityCell(tally, line, isValid(line), disabled) },
         {
           title: goods("remove"),
           hasHiddenTitle: true,
