@@ -80,11 +80,16 @@ test("a list has each colour with its sizes, also if the size was named first", 
   assert.deepEqual(idsOf(shuffled.sort(byOptions)), ["S Navy", "M Navy", "L Navy", "M Sand"]);
 });
 
-test("a variant that joins an order takes the cost of its style, unless the costs differ", () => {
+test("a variant that joins an order takes its place in its style, and its cost unless the costs differ", () => {
   const lines = [{ product: dress("Navy", "S"), quantity: "2", cost: "20" }];
   assert.equal(typeQuantity(lines, dress("Navy", "M"), "3")[1].cost, "20");
+  const typed = [dress("Navy", "L"), { product_id: "belt" }, dress("Navy", "XS")].reduce(
+    (all, one) => typeQuantity(all, one, "1"),
+    lines,
+  );
+  assert.deepEqual(idsOf(typed.map((line) => line.product)), ["Navy XS", "Navy S", "Navy L", "belt"]);
   const mixed = [...lines, { product: dress("Navy", "XL"), quantity: "1", cost: "22" }];
-  assert.equal(addUnits(mixed, dress("Navy", "M"), () => 1)[0].cost, undefined);
+  assert.equal(addUnits(mixed, dress("Navy", "M"), () => 1)[1].cost, undefined);
 });
 
 test("a sold-out variant begins without a label, and other products with one", () => {

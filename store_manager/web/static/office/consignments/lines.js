@@ -1,7 +1,7 @@
 // The arithmetic of transfers and purchase orders, as far as the pages need it before the store answers.
 
 import { toDecimal, toUnits } from "../../shared/amounts.js";
-import { linesOfStyle, sharedValue } from "../../shared/families.js";
+import { inStyleOrder, linesOfStyle, sharedValue } from "../../shared/families.js";
 import { decimalInput, parseWhole } from "../../ui/formats.js";
 import { COST_PLACES, parseCost, parseUnits, unitsInput } from "../goods/units.js";
 
@@ -95,6 +95,9 @@ export function quantityOfPacks(packs, { packSize, product }) {
   return units > 0 ? unitsInput(units, product) : "";
 }
 
+/** The saved document, too, has a style's lines together. @param {DraftLine[]} lines */
+const inOrder = (lines) => inStyleOrder(lines, (line) => line.product);
+
 /** A variant that joins its style takes the cost that was typed for the others. @param {Item} product @param {DraftLine[]} lines @returns {DraftLine} */
 function newLine(product, lines) {
   const cost = sharedValue(linesOfStyle(product, lines).map((line) => line.cost));
@@ -105,7 +108,7 @@ function newLine(product, lines) {
 export function typeQuantity(lines, product, quantity) {
   const before = lines.find((line) => line.product.product_id === product.product_id);
   const changed = { ...(before ?? newLine(product, lines)), quantity, packs: undefined };
-  return before ? lines.map((line) => (line === before ? changed : line)) : [...lines, changed];
+  return before ? lines.map((line) => (line === before ? changed : line)) : inOrder([...lines, changed]);
 }
 
 /** Add units to a product's line, and move the line to the top. @param {DraftLine[]} lines @param {Item} product @param {(line: DraftLine) => number | null} unitsOf */
@@ -114,7 +117,7 @@ export function addUnits(lines, product, unitsOf) {
   const line = before ?? newLine(product, lines);
   const [sum, units] = [parseUnits(line.quantity || "0", product), unitsOf(line)];
   const quantity = sum === null || units === null ? line.quantity : unitsInput(sum + units, product);
-  return [{ ...line, quantity, packs: undefined }, ...lines.filter((other) => other !== before)];
+  return inOrder([{ ...line, quantity, packs: undefined }, ...lines.filter((other) => other !== before)]);
 }
 
 /** Return what a line costs in minor units, or null while it is incomplete. @param {Pick<Required<DraftLine>, "product" | "quantity" | "cost">} line @param {number} places */

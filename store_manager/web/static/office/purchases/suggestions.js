@@ -1,6 +1,7 @@
 // What to reorder, by supplier, with each product's stock and recent sales.
 
 import { sum, toDecimal } from "../../shared/amounts.js";
+import { compareNames } from "../../shared/sizes.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { money } from "../../ui/formats.js";
@@ -235,7 +236,7 @@ function Group({ rows, basis, drafts, isComplete, reload, pictured }) {
     { title: [supplier && avatar({ name: supplier }), supplier ?? t("no_supplier")], note, class: "to-reorder" },
     table({
       label: supplier ?? t("no_supplier"),
-      rows: [...rows].sort((a, b) => a.name.localeCompare(b.name, language, { numeric: true })),
+      rows: [...rows].sort((a, b) => compareNames(a.name, b.name)),
       keyOf: (row) => row.product_id,
       columns: [
         mayDraft && { title: t("chosen"), hasHiddenTitle: true, cell: tick },
