@@ -18,17 +18,8 @@ def item(product, quantity):
     return {"product_id": product["product_id"], "quantity": quantity}
 
 
-def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanished(page, site):
-    category = unique_word()
-    tea, mug, gone, kept = (site.product(quantity, category=category, cost="2.00") for quantity in (62, 2, 4, 3))
-    stranger = site.product(5)
-    site.post("/orders", {"items": [item(kept, 1)]})
-    page.open("/office#/stocktake", width=PHONE)
-    page.click("New stocktake")
-    page.fill("Name", "Year end")
-    page.fill("Category", category)
-    page.check("stocktake-start")
-    page.click("Start counting")
+def count_window(page, site, tea, mug, stranger):
+    """Save a shelf with 5 teas and 2 mugs, while the connection comes and goes. Return the path of the stocktake."""
     scan(page, tea, stranger)
     page.field(f"Quantity of {stranger['name']}")
     path = "/stocktakes/" + page.driver.current_url.rsplit("/", 1)[1]
@@ -52,6 +43,21 @@ def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanis
     page.reload()
     page.click("Save shelf")
     page.see("Scan the first product of a shelf")
+    return path
+
+
+def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanished(page, site):
+    category = unique_word()
+    tea, mug, gone, kept = (site.product(quantity, category=category, cost="2.00") for quantity in (62, 2, 4, 3))
+    stranger = site.product(5)
+    site.post("/orders", {"items": [item(kept, 1)]})
+    page.open("/office#/stocktake", width=PHONE)
+    page.click("New stocktake")
+    page.fill("Name", "Year end")
+    page.fill("Category", category)
+    page.check("stocktake-start")
+    page.click("Start counting")
+    path = count_window(page, site, tea, mug, stranger)
 
     page.click("Shelves")
     page.click("Window")
