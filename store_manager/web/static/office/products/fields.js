@@ -9,7 +9,7 @@ import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { NameField, TagsField } from "../goods/name-fields.js";
-import { COST_PLACES, parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
+import { COST_PLACES, parseUnits, priceUnitOf, unitsField } from "../goods/units.js";
 import { columns as recordColumns } from "../record.js";
 import { Section } from "../section.js";
 import { listSuppliers } from "../suppliers/form.js";
