@@ -45,7 +45,7 @@ def test_a_tag_goes_from_the_form_to_a_promotion_and_to_an_offline_till(page, si
     page.click("New promotion")
     page.fill("Name", "Season")
     page.fill("Percent off", "10")
-    page.click("Choose: Goods")
+    page.click("Choose: Applies to")
     page.click(season)
     page.check("promotion-by-tag")
     page.click("Done")
@@ -57,7 +57,7 @@ def test_a_tag_goes_from_the_form_to_a_promotion_and_to_an_offline_till(page, si
         open_counter(page)
         site.line.is_cut = True
         scan(page, emma["sku"], other["sku"])
-        total_is(page, "21.85")
+        total_is(page, "$21.85")
         page.type(season.split()[-1][:-1])
         page.wait(lambda: page.text().count(emma["name"]) > 1, "the book among the matches")
         page.reconnect()

@@ -87,7 +87,9 @@ TERMS = Representation(
         "family": TextField(description="Likewise", example="T-shirt", **OPTIONAL),
         "regular_price": MoneyField(description="Null unless the line has a sale price", example="12.00", **OPTIONAL),
         "brand": TextField(description="That of its product when it was quoted", example="Lumo", **OPTIONAL),
-        "tags": restx.List(TextField(example="Autumn"), description="Likewise", required=True),
+        "tags": restx.List(
+            TextField(example="Autumn"), attribute=lambda terms: terms.tags or [], description="Likewise", required=True
+        ),
     },
 )
 TAX = Representation(

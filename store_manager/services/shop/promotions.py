@@ -90,6 +90,16 @@ class Listed(NamedTuple):
         return list(self.promotion.customer_groups or ())
 
     @property
+    def shown_brands(self) -> list[str]:
+        """The brands, also if there are none."""
+        return list(self.promotion.brands or ())
+
+    @property
+    def shown_tags(self) -> list[str]:
+        """The tags, also if there are none."""
+        return list(self.promotion.tags or ())
+
+    @property
     def status(self) -> str:
         """Whether it applies now. A kit has ended while one of its parts is archived."""
         return PromotionStatus.ENDED if self.trouble.lacks_part else status_at(self.promotion, clocks.now())

@@ -110,6 +110,7 @@ def test_a_promotion_follows_a_merged_name_also_to_a_restored_product(api, word,
     named, archived, merged = (create(api, **having(facet, one)) for one in (former, former, name))
     namesake = create(api, category=former)
     week = api.post("/promotions", {"name": "Week", "kind": "each", "percent": 10, f"{facet}s": [former.upper()]})
+    assert week["brands"] + week["tags"] == [former.upper()]
     assert [saving_on(api, one) for one in (named, merged, namesake)] == [["1.04"], [], []]
     api.request("DELETE", f"/products/{archived}")
 
