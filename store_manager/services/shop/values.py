@@ -231,10 +231,6 @@ class Shop(JsonValue):
         """Return the columns of a product that renamings have outdated, with today's values."""
         return former_names.find_renamed(self.renamings, product, product.updated_at)
 
-    def category_of(self, product: Product) -> str | None:
-        """Return today's name of a product's category."""
-        return next(iter(self.names_of(facets.CATEGORY, product)), None)
-
     def list_amounts(self) -> Iterator[tuple[str, Decimal | None]]:
         """Yield each amount of money, apart from the cash step, with the name of its setting."""
         yield from (("saved_discounts", one.amount) for one in self.saved_discounts)
