@@ -21,6 +21,8 @@ def test_a_buyer_sees_which_sizes_sell_and_sets_a_minimum_for_the_category(page,
     page.fill("Grouping", "By size")
     page.see("S 1 product 0 10 2 8 20% M 1 product 0 10 6 4 60% L 1 product")
     page.check("report-sell-through")
+    page.resize(390)
+    page.check("report-sell-through-phone")
     page.click("No size")
     page.see("Silk ribbon")
     page.see_no("Linen dress")

@@ -39,12 +39,11 @@ def test_the_nearest_minimum_applies_at_once_and_is_listed_later(api, travel, mo
     by_category = [{"category": "the", "minimum": 20}, {"category": "Books", "minimum": 0}]
     assert api.call("PATCH", "/shop", minimum_stock=1, category_minimums=by_category)["minimum_stock"] == 1
     low_stock_filling.catch_up()  # too early: another server may not know of the change
-    late = shops.new_product(20, category="Thé")
+    late, moved = shops.new_product(20, category="Thé"), shops.new_product(5)
     assert find_low(api, *products) == [1, 3, None, 20, 20_000]
 
     travel.by(minutes=3)
     low_stock_filling.catch_up()
-    moved = shops.new_product(5)
     api.call("PATCH", f"/products/{moved.product_id}", category="thé")
     api.sell({"product_id": str(late.product_id), "quantity": 1})
     monkeypatch.setattr(listing_rows, "walk", lambda *_, **__: pytest.fail("it reads all products"))

@@ -22,8 +22,11 @@ const t = texts("reports");
 
 const MAX_ROWS = 100;
 
-/** The first one is the default. */
-export const SORTS = ["sold", "left", "received", "fastest", "slowest", "name"];
+/** Return the orders of a grouping with their labels, the default first. @param {string} by */
+export function sortsOf(by) {
+  const byFigures = ["sold", "left", "received", "fastest", "slowest"].map((one) => [one, t(`sort_${one}`)]);
+  return by === "size" ? [["name", t("sort_size")], ...byFigures] : [...byFigures, ["name", t("sort_name")]];
+}
 
 /** @param {Units} name */
 const titleOf = (name) => (name === "sold" ? name : `units_${name}`);
@@ -46,7 +49,7 @@ export function SellThrough(props) {
     });
     /** @param {Units} name @param {string} [title] */
     const rareColumn = (name, title) => groups.some((row) => row[name]) && column(name, true, title);
-    const isInSizeOrder = by === "size" && [SORTS[0], "name"].includes(sort ?? "");
+    const isInSizeOrder = by === "size" && sort === "name";
     return [
       drawTotals(totals),
       table({
@@ -87,7 +90,7 @@ const nameCell = (props, row) =>
 
 /** @param {Row} row */
 const shareCell = (row) =>
-  h("div", { class: "ranked" }, h("strong", null, percent(row.percent)), shareBar(Number(row.percent), 100));
+  h("div", { class: "sold-share" }, h("strong", null, percent(row.percent)), shareBar(Number(row.percent), 100));
 
 /** Pieces and kilograms can't be added up, so further units stand below the first one. @param {Schema<"SellThroughUnits">[]} totals */
 function drawTotals([first, ...others]) {
@@ -95,7 +98,10 @@ function drawTotals([first, ...others]) {
     name: titleOf(name),
     value: first[name],
     write: (/** @type {number} */ units) => (first.unit ? quantity(units, first.unit) : number(units)),
-    note: others.map((one) => `+ ${quantity(one[name], one.unit)}`).join(" "),
+    note: others
+      .filter((one) => one[name])
+      .map((one) => `+ ${quantity(one[name], one.unit)}`)
+      .join(" "),
   }));
   return keyFigures([...figures, { name: "percent_sold", value: first.percent, write: percent }]);
 }

@@ -33,7 +33,7 @@ import { SalesByPromotion } from "./promotions.js";
 import { provisionalEnding } from "./provisional.js";
 import { RollForward } from "./roll-forward.js";
 import { knowsHours } from "./sales-figures.js";
-import { SellThrough, SORTS } from "./sell-through.js";
+import { SellThrough, sortsOf } from "./sell-through.js";
 import { BestSellers, HighestSpenders, SalesByDay } from "./selling.js";
 import { StockValue } from "./stock-value.js";
 
@@ -53,7 +53,7 @@ import { StockValue } from "./stock-value.js";
  * @property {boolean} [isChainWide] It has no choice of a location.
  * @property {{ name: string, values: (location?: string) => string[][] }} [option] A parameter of the endpoint that people choose.
  * @property {readonly string[]} [filters] The parameters that limit its products.
- * @property {string[]} [sorts] The values of its parameter `sort`, the default first.
+ * @property {(option: string) => string[][]} [sorts] The values of its parameter `sort`, the default first.
  */
 
 const t = texts("reports");
@@ -105,7 +105,7 @@ const REPORTS = {
     path: "/stocks/reports/sell-through",
     option: { name: "by", values: groupings("style", ...GROUPINGS.filter((one) => one !== "style")) },
     filters: FILTERS,
-    sorts: SORTS,
+    sorts: sortsOf,
   },
   "stock-value": { component: StockValue, path: "/stocks/reports/value", covers: "moment", closes: true },
   inventory: { component: Inventory, path: "/stocks/reports/inventory", covers: "moment", closes: true },
@@ -187,7 +187,7 @@ function OneReport({ name }) {
   const fields = {
     ...{ day: "", time: "", include: ["", "stock"] },
     ...(option && { [option.name]: "" }),
-    ...(report.sorts && { sort: report.sorts }),
+    ...(report.sorts && { sort: "" }),
     ...Object.fromEntries((report.filters ?? []).map((filter) => [filter, ""])),
   };
   const choices = useChoices(report.usualPeriod ?? "days30", { fields });
@@ -210,7 +210,7 @@ function OneReport({ name }) {
       h(Chip, {
         label: t("sort"),
         value: props.sort ?? "",
-        options: report.sorts.map((one) => [one, t(`sort_${one}`)]),
+        options: report.sorts(props.option),
         onChange: (sort) => choices.state.change({ sort }),
       }),
     filterChips(choices.state, filtersOf(name, props.option)),
@@ -271,13 +271,14 @@ function readProps(name, choices) {
   const at = time && fromShopClock(`${day}T${time}`, timezoneOf(choices.location ?? MAIN));
   const options = option?.values(choices.location).map(([value]) => value) ?? [];
   const chosen = options.find((value) => value === values[option?.name ?? ""]) ?? options[0] ?? "";
+  const sorts = REPORTS[name].sorts?.(chosen).map(([value]) => value) ?? [];
   return {
     days: covers === "period" ? { ...choices.days, location } : { from: day, to: day, location },
     earlier: compares && choices.earlier,
     moment: { ...(at ? { at } : day !== choices.today && { day }), location },
     option: chosen,
     selection: readSelection(choices.state, filtersOf(name, chosen)),
-    sort: values.sort,
+    sort: sorts.find((value) => value === values.sort) ?? sorts[0],
     include: offersStock(name) && values.include ? "stock" : undefined,
   };
 }
