@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import date, timedelta
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
@@ -37,6 +38,12 @@ _ENTRIES = prepare(
     ).limit(None)
 )
 
+_KEYS = prepare(
+    MailListing.objects.filter(scope__in=param("scopes"), day__in=param("days"), position__gt=param("after"))
+    .only(["scope", "position", "key"])
+    .limit(None)
+)
+
 
 def change(mail: Mail, values: Mapping[str, Any], now: datetime) -> Mail | None:
     """Write the next version of a mail and return it; return None if the mail has changed since it was read.
@@ -67,6 +74,16 @@ def add_to_listing(mail: Mail, scopes: Iterable[str]) -> None:
     """
     for scope in scopes:
         _LIST.run(scope=scope, day=mail.queued_at.date(), position=position_of(mail), key=mail.mail_id)
+
+
+def list_entries(scopes: list[str], since: datetime, until: datetime) -> list[MailListing]:
+    """Return the entries of a few small scopes from `since` to the end of the day of `until`, newest first.
+
+    Consistency: the read level. Idempotent. Partitions: each (scope, day), in one statement.
+    """
+    days = [since.date() + timedelta(days=number) for number in range((until.date() - since.date()).days + 1)]
+    entries = _KEYS.all(scopes=scopes, days=days, after=listing_rows.time_of(since))
+    return sorted(entries, key=attrgetter("position"), reverse=True)
 
 
 def walk(scope: str, since: datetime, until: datetime, before: str = listing_rows.AFTER_ALL) -> Iterator[MailListing]:

@@ -11,6 +11,7 @@ from datetime import date
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import BALANCES, LineOutcome
 from store_manager.models.gift_cards import OpenInvoice
@@ -103,12 +104,13 @@ class GiftCardKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find which balances are new, and which codes collide."""
-        for line in lines:
-            opening = _read_gift_card(line.given)
+        openings = [_read_gift_card(line.given) for line in lines]
+        cards = card_rows.find_many({opening.card_id for opening in openings})
+        for line, opening in zip(lines, openings, strict=True):
             line.after = {"card_id": str(opening.card_id), "balance": opening.amount}
             try:
                 with _explained("balance"):
-                    line.before = None if opening_balances.is_new(opening) else {}
+                    line.before = None if opening_balances.is_new(opening, cards) else {}
             except RequestInvalid as error:
                 line.note_error(error)
         refuse_repeated(lines, lambda line: [line.planned_id])

@@ -175,13 +175,19 @@ class CustomerKind(ResourceKind["User"]):
         given = _named(line.given).items()
         users.create({name: value for name, value in given if value is not None and name not in self.foreign}, key)
 
-    def undo(self, batch: Batch, line: Line) -> str:
+    def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Delete a new customer; what others had before is not known."""
         _require_creation(line)
-        if line.before is None and erasures.is_unfinished(line.planned_id):
+        if line.before is not None:
+            return LineOutcome.UNCHANGED
+        user = self.find_created(line)
+        if user is not None and not user.erasure_begun_at:
+            self.end(user)
+        elif erasures.is_unfinished(line.planned_id):
             erasures.erase(line.planned_id, None)
-            return LineOutcome.CHANGED
-        return super().undo(batch, line)
+        else:
+            return LineOutcome.UNCHANGED
+        return LineOutcome.CHANGED
 
     def end(self, row: User) -> None:
         """Delete a customer who was not changed since, and has not ordered: that can't be undone."""

@@ -36,8 +36,8 @@ class HistoryKind(Kind):
         """Compare each sale with the one that is stored under its number."""
         sales = [read_sale(line.given) for line in lines]
         found = imported_sales.find_products(sales)
-        for line, sale in zip(lines, sales, strict=True):
-            order_id, stored = imported_sales.find(sale)
+        for line, sale, (order_id, stored) in zip(lines, sales, imported_sales.find_each(sales), strict=True):
+            line.item_products = [found[item.sku] for item in sale.items]
             line.before = {} if stored else None
             line.after = {"order_id": str(order_id), "number": sale.number}
             if stored and not sale.is_stored_as(stored):
@@ -57,7 +57,9 @@ class HistoryKind(Kind):
         """Store a new sale."""
         if line.before is not None:
             return LineOutcome.UNCHANGED
-        is_new = imported_sales.add(line.planned_id, read_sale(line.given), batch.currency)
+        sale = read_sale(line.given)
+        found = {item.sku: product for item, product in zip(sale.items, line.item_products, strict=False)}
+        is_new = imported_sales.add(line.planned_id, sale, batch.currency, found)
         return LineOutcome.CREATED if is_new or line.was_tried else LineOutcome.UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from store_manager.models.batches import BatchLine
     from store_manager.models.products import Product
     from store_manager.models.stocks import StockPlace
+    from store_manager.models.suppliers import Supplier
     from store_manager.services.batches.lines import Line
     from store_manager.services.purchasing.costs import UsualCosts
 
@@ -61,6 +62,8 @@ class Batch:
     filled: set[tuple[int, str]] = field(default_factory=set)
     usual_costs: dict[UUID, UsualCosts] = field(default_factory=dict)
     """By supplier. The lines share them, so that the supplier's latest orders are read once."""
+    suppliers: dict[str, Supplier | None] = field(default_factory=dict)
+    """Those that the lines have named so far, by that name."""
 
     def operation_id_of(self, line: Line, step: str = "") -> UUID:
         """Return the id under which a step of a line is done once."""

@@ -60,7 +60,7 @@ class Line:
     product: Product | None = field(default=None, compare=False, repr=False)
     """The product on sale, if this call has planned the line or prepared its undo."""
     item_products: list[Product] = field(default_factory=list, compare=False, repr=False)
-    """Of a purchase order or an arrival: the product of each item, once this call has found them."""
+    """Of a sale, a purchase order or an arrival: the product of each item, once this call has found them."""
     prepared: dict[str, PreparedChange[Any]] = field(default_factory=dict, compare=False, repr=False)
     """What the line tries first (`waves`): its movements by location, and its `VALUES`. Copies share this."""
 

@@ -109,10 +109,18 @@ class GivenArrival:
 
 def find_order(number: str) -> Consignment | None:
     """Return the purchase order that has this number, or was imported under it, if the caller may see it."""
-    own = read_number(number)
-    listed = queries.find_page(PURCHASE_ORDER, limit=1, number=own).items if own else []
-    order = listed[0] if listed else _find_imported([number])[number][1]
-    return order if order and locations.is_allowed(order.head.destination) else None
+    return _find_orders({number}).get(number)
+
+
+def _find_orders(numbers: set[str]) -> dict[str, Consignment]:
+    """Return by number the orders that `find_order` finds."""
+    found: dict[str, Consignment] = {}
+    for number in numbers:
+        own = read_number(number)
+        for order in queries.find_page(PURCHASE_ORDER, limit=1, number=own).items if own else ():
+            found[number] = order
+    found |= {number: order for number, (_, order) in _find_imported(numbers - found.keys()).items() if order}
+    return {number: order for number, order in found.items() if locations.is_allowed(order.head.destination)}
 
 
 def _find_imported(numbers: Iterable[str]) -> dict[str, tuple[UUID, Consignment | None]]:
@@ -167,7 +175,7 @@ class _OrderKind(Kind):
                 return purchases.close(line.planned_id, version, key, note=note)
             return None
 
-        order = _advance(PURCHASE_ORDERS.get(line.planned_id, serial=True), step)
+        order = _advance(found, step)
         return LineOutcome.CHANGED if _steps_with(order, undo_mark) else LineOutcome.UNCHANGED
 
     def check_undo(self, batch: Batch, line: Line) -> str:
@@ -246,7 +254,9 @@ class PurchaseKind(_OrderKind):
                 return purchases.close(line.planned_id, order.head.version, key)
             return None
 
-        supplier = suppliers.find_named([given.supplier]).get(given.supplier)
+        if given.supplier not in batch.suppliers:
+            batch.suppliers[given.supplier] = suppliers.find_named([given.supplier]).get(given.supplier)
+        supplier = batch.suppliers[given.supplier]
         supplier_id = supplier.supplier_id if supplier else suppliers.id_of(given.supplier)
         order = purchases.create(
             supplier_id,
@@ -257,6 +267,7 @@ class PurchaseKind(_OrderKind):
             note=fit_note(": ".join(filter(None, (given.number, given.note)))),
             expected_on=given.expected_on,
             usual_costs=batch.usual_costs.setdefault(supplier_id, UsualCosts(supplier)),
+            is_sent=wanted_status != ConsignmentStatus.DRAFT,
         )
         _advance(order, step)
         return _outcome_of(line)
@@ -400,10 +411,11 @@ class ArrivalKind(_OrderKind):
     def plan(self, lines: list[Line]) -> None:
         """Find the orders and the products."""
         purchase_items.find_products(lines)
+        orders = _find_orders({GivenArrival.of(line.given).number for line in lines if line.problem is None})
         for line in lines:
             try:
                 if line.problem is None:
-                    _plan_arrival(line)
+                    _plan_arrival(line, orders)
             except (Conflict, ReferenceInvalid, RequestInvalid) as error:
                 line.note_error(error)
         refuse_changed_since_preview(lines)
@@ -429,10 +441,10 @@ class ArrivalKind(_OrderKind):
         return LineOutcome.CHANGED
 
 
-def _plan_arrival(line: Line) -> None:
+def _plan_arrival(line: Line, orders: Mapping[str, Consignment]) -> None:
     """Note the status and the received units of a line's order, before its delivery and after it."""
     given = GivenArrival.of(line.given)
-    order = find_order(given.number)
+    order = orders.get(given.number)
     if order is None:
         problem = FieldError("number", "names no purchase order")
         raise ReferenceInvalid(f"There is no purchase order {given.number}.", [problem])

@@ -121,14 +121,19 @@ def retry(mail_id: UUID, settings: Settings) -> Mail:
 
 def list_all_of(user: User) -> list[Mail]:
     """Return the mail of a customer in any status, also what their address got before it was theirs."""
-    found = {mail.mail_id: mail for _, mail in _read_listed(f"for {user.user_id}")}
-    if user.email:
-        for _, mail in _read_listed(_scope_of_mailbox(user.email)):
-            is_theirs = normalization.normalize_email(mail.address) == normalization.normalize_email(user.email)
-            may_be_of_next_owner = user.state == ResourceState.DELETED and mail.queued_at > user.updated_at
-            if is_theirs and not may_be_of_next_owner:
-                found[mail.mail_id] = mail
+    own_scope = f"for {user.user_id}"
+    scopes = [own_scope, _scope_of_mailbox(user.email)] if user.email else [own_scope]
+    entries = mail_rows.list_entries(scopes, clocks.now() - KEPT, clocks.now() + clocks.USUAL_SKEW)
+    listed = _read_mails(iter(entries))
+    found = {mail.mail_id: mail for entry, mail in listed if entry.scope == own_scope or _went_to(mail, user)}
     return list(found.values())
+
+
+def _went_to(mail: Mail, user: User) -> bool:
+    """Tell whether a mail went to a customer's address, and not after their erasure has freed it."""
+    is_theirs = normalization.normalize_email(mail.address) == normalization.normalize_email(user.email)
+    may_be_of_next_owner = user.state == ResourceState.DELETED and mail.queued_at > user.updated_at
+    return is_theirs and not may_be_of_next_owner
 
 
 def delete_all_of(user: User) -> None:
@@ -176,7 +181,10 @@ def walk(scope: str, since: datetime, before: str = listing_rows.AFTER_ALL) -> I
 
 
 def _read_listed(scope: str, before: str = listing_rows.AFTER_ALL) -> Iterator[tuple[MailListing, Mail]]:
-    listed = walk(scope, clocks.now() - KEPT, before)
+    return _read_mails(walk(scope, clocks.now() - KEPT, before))
+
+
+def _read_mails(listed: Iterator[MailListing]) -> Iterator[tuple[MailListing, Mail]]:
     while entries := list(islice(listed, MAX_KEYS)):
         found = mail_rows.find_many({entry.key for entry in entries})
         for entry in entries:

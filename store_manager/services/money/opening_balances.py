@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import partial
+from itertools import count, takewhile
 from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
@@ -28,12 +29,15 @@ from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.money.balance_kinds import KINDS
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
     from decimal import Decimal
     from uuid import UUID
 
 MAX_CODE_LENGTH = 64
 MAX_POINTS = 100_000_000
+
+FIRST_VERSION = 1
+"""That of a card without any operation."""
 
 
 @dataclass(frozen=True)
@@ -54,10 +58,10 @@ class Opening:
         return KINDS[self.kind].model.id_for(self.user_id) if self.user_id else gift_cards.id_of(self.code or "")
 
 
-def is_new(opening: Opening) -> bool:
-    """Tell whether a balance has yet to come in. Writes nothing. Raises as `bring_in`."""
+def is_new(opening: Opening, cards: Mapping[UUID, Card] | None = None) -> bool:
+    """Tell whether a balance has yet to come in, by these `cards` if they were read. Raises as `bring_in`."""
     _require_valid(opening)
-    card = card_rows.find(opening.card_id)
+    card = card_rows.find(opening.card_id) if cards is None else cards.get(opening.card_id)
     if card is None:
         return True
     _require_same_card(card, opening)
@@ -76,7 +80,7 @@ def bring_in(opening: Opening, import_id: UUID) -> bool:
     gift_cards.create(_build_card(opening))
     card = card_rows.find(opening.card_id, serial=True) or _build_card(opening)
     _require_same_card(card, opening)
-    earlier = _list_openings(card.card_id)
+    earlier = _list_openings(card.card_id) if card.version > FIRST_VERSION else []
     number = len(earlier) if _is_standing(earlier) else len(earlier) + 1
 
     def build(present: Card) -> CardOperation:
@@ -130,9 +134,10 @@ def can_undo(card_id: UUID, import_id: UUID) -> bool:
 
 def _find_own_opening(card_id: UUID, import_id: UUID) -> tuple[int, CardOperation] | None:
     """Return the latest opening that an import has made, with its number."""
-    numbered = enumerate(_list_openings(card_id), 1)
-    own = [(number, opening) for number, opening in numbered if opening.import_id == import_id and number % 2]
-    return own[-1] if own else None
+    operations = {operation.operation: operation for operation in card_rows.list_operations(card_id, serial=True)}
+    numbers = takewhile(lambda number: _key_of(number) in operations, count(1, 2))
+    own = [number for number in numbers if operations[_key_of(number)].import_id == import_id]
+    return (own[-1], operations[_key_of(own[-1])]) if own else None
 
 
 def _build_undo(opening: CardOperation, card: Card) -> CardOperation:

@@ -76,17 +76,38 @@ class PastSale:
 
 def find(sale: PastSale) -> tuple[UUID, Order | None]:
     """Return the id for a sale, and the order that is stored under its number."""
+    return find_each([sale])[0]
+
+
+def find_each(sales: list[PastSale]) -> list[tuple[UUID, Order | None]]:
+    """Do as `find` for each of these sales. They share their reads."""
+    first_ids = [_list_first_ids(sale) for sale in sales]
+    standing = _find_standing({first_id for ids in first_ids for first_id in ids})
+    found = []
+    for sale, (main_id, own_id) in zip(sales, first_ids, strict=True):
+        _, at_main = standing[main_id]
+        found.append(standing[main_id if at_main and sale.is_stored_as(at_main) else own_id])
+    return found
+
+
+def _list_first_ids(sale: PastSale) -> tuple[UUID, UUID]:
+    """Return where the ids for a sale's number begin: at the main location, and at the sale's own."""
     number = normalization.normalize_code(sale.number)
-    order_id, order = _find_standing(derive_id("history", number))
-    if sale.location in (None, MAIN) or (order and sale.is_stored_as(order)):
-        return order_id, order
-    return _find_standing(derive_id(f"history at {sale.location}", number))
+    main_id = derive_id("history", number)
+    return main_id, main_id if sale.location in (None, MAIN) else derive_id(f"history at {sale.location}", number)
 
 
-def _find_standing(order_id: UUID) -> tuple[UUID, Order | None]:
-    while (order := order_rows.find(order_id)) and order.head.status == OrderStatus.VOID:
-        order_id = uuid5(order_id, "again")
-    return order_id, order
+def _find_standing(first_ids: set[UUID]) -> dict[UUID, tuple[UUID, Order | None]]:
+    """Return for each sequence of ids the first one that is not VOID, with its order."""
+    standing: dict[UUID, tuple[UUID, Order | None]] = {}
+    waiting = {first_id: first_id for first_id in first_ids}
+    while waiting:
+        stored = order_rows.find_many(waiting.values())
+        standing |= {first_id: (order_id, stored.get(order_id)) for first_id, order_id in waiting.items()}
+        void_ids = {order_id for order_id, order in stored.items() if order.head.status == OrderStatus.VOID}
+        waiting = {first_id: uuid5(order_id, "again") for first_id, order_id in waiting.items() if order_id in void_ids}
+    # Only the read of a single order has its digest.
+    return {first_id: (key, order and order_rows.find(key)) for first_id, (key, order) in standing.items()}
 
 
 def find_products(sales: list[PastSale]) -> dict[str, Product]:
@@ -110,12 +131,12 @@ def check(sale: PastSale, found: dict[str, Product]) -> None:
             raise field_error(f"items[{number}].quantity", f"must come to whole {product.unit or 'pieces'}, not to 0")
 
 
-def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
+def add(order_id: UUID, sale: PastSale, currency: str, found: dict[str, Product] | None = None) -> bool:
     """Store a sale under the id from `find`, once. Return False if an earlier call has stored it.
 
-    Raises as `check` and `placing.submit`.
+    `found` has its products by SKU, if the caller has read them. Raises as `check` and `placing.submit`.
     """
-    found = find_products([sale])
+    found = found or find_products([sale])
     check(sale, found)
     pack_ids = [product.product_id for product in found.values() if product.pack_of]
     bases = packs.find_for_sale(pack_ids) if pack_ids else {}

@@ -99,8 +99,7 @@ def erase(user_id: UUID, version: int | None) -> None:
     """
     outcomes.locate(f"/users/{user_id}")
     _mark(user_id, version)
-    finish(user_id)
-    if USERS.read(user_id).state != ResourceState.DELETED:
+    if not _finish(user_id):
         _require_nothing_owed(user_id)
         raise CustomerOwes("The customer's balance has just changed.")
 
@@ -113,9 +112,11 @@ def is_unfinished(user_id: UUID) -> bool:
 
 def _mark(user_id: UUID, version: int | None) -> None:
     for _ in conditional.attempts():
-        if is_unfinished(user_id):
+        user = user_rows.find(user_id, serial=True)
+        if user and user.erasure_begun_at:
             return
-        user = lookups.get(USERS, user_id)
+        if user is None or user.state != ResourceState.ACTIVE:  # it may be a draft that can be finished
+            user = lookups.get(USERS, user_id)
         check_version(user.version, version)
         _require_nothing_owed(user_id)
         Intent(Scope.ERASING, user_id, clocks.now()).write()
@@ -140,10 +141,16 @@ def _require_nothing_owed(user_id: UUID) -> None:
 
 def finish(user_id: UUID) -> bool:
     """Take the remaining steps of an erasure, or make sure that it never happens. Returns true. Idempotent."""
+    _finish(user_id)
+    return True
+
+
+def _finish(user_id: UUID) -> bool:
+    """Do as `finish`, and return whether the customer is erased."""
     for _ in conditional.attempts(pause=False):
         user = user_rows.find(user_id, serial=True)
         if user is None:  # a backup can have the intent without the customer
-            return True
+            return False
         if user.state == ResourceState.DELETED:
             ending_signal.announce()
             with callers.acting_for(user.updated_by):
@@ -154,7 +161,7 @@ def finish(user_id: UUID) -> bool:
             if user.erasure_begun_at and _stop_money(user_id):
                 USERS.update(user, {"state": ResourceState.DELETED})
             elif user_rows.change(user, dict.fromkeys(ERASURE_MARK)):  # the new version also keeps a late mark out
-                return True
+                return False
     raise OutcomeUnknown(_UNFINISHED)
 
 

@@ -52,9 +52,11 @@ def create(
     note: str | None = None,
     expected_on: date | None = None,
     usual_costs: UsualCosts | None = None,
+    is_sent: bool = False,
 ) -> Consignment:
     """Create a draft. An item without a cost or a pack size takes its product's. Many drafts can share `usual_costs`.
 
+    If it `is_sent` already, the same write dispatches it.
     Raises `RequestInvalid`, `ReferenceInvalid`, `OperationNotAllowed`, and as `ConsignmentKind.create`.
     """
 
@@ -64,7 +66,10 @@ def create(
         head = head.replace(supplier_id=supplier_id, supplier_name=supplier.name, currency=currency)
         return [head, *plan_lines(head, items, {}, usual_costs or UsualCosts(supplier))]
 
-    return PURCHASE_ORDERS.create(key, plan)
+    def plan_dispatch(_draft: Consignment) -> Plan:
+        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT)
+
+    return PURCHASE_ORDERS.create(key, plan, plan_dispatch if is_sent else None)
 
 
 def change(order_id: UUID, version: int | None, items: Sequence[Item], details: DraftDetails) -> Consignment:

@@ -1,5 +1,6 @@
 """A hundred lines share their reads and plain writes: in deliveries, undos, documents, exports and previews."""
 
+from datetime import datetime
 from decimal import Decimal
 from uuid import uuid4
 
@@ -14,6 +15,9 @@ from tests.support.database.statements import counted
 from tests.support.shop import purchasing
 
 ROWS = 100
+FEW_ROWS = 20
+OF_THE_BATCH = 60
+"""The statements that do not depend on the number of lines."""
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -97,3 +101,28 @@ def test_a_preview_looks_for_surprises_only_in_the_rows_that_change(command, lin
     content = f"sku,name,price,cost¶{same},Tea,6.00,2.0¶{renamed},Coffee,6.00,2.00¶{cheaper},Tea,2.50,2.00"
     assert "Check 2 rows" in command("import", "--preview", content=content)
     assert [products_read.count(line.product_id) for line in lines[:3]] == [2, 3, 3]
+
+
+@pytest.mark.parametrize(
+    ("kind", "per_line", "per_undone_line"), [("customers", 5, 34), ("balances", 10, 11), ("history", 5, 6)]
+)
+def test_customers_gift_cards_and_past_sales(lines, kind, per_line, per_undone_line):
+    item = {"sku": lines[0].after["sku"], "quantity": Decimal(1), "price": Decimal(6)}
+    make_line = {
+        "customers": lambda word: {"name": word, "email": f"{word}@example.com"},
+        "balances": lambda word: {"code": word, "balance": Decimal(5)},
+        "history": lambda word: {"number": word, "sold_at": datetime.fromisoformat("2019-03-04"), "items": [item]},
+    }[kind]
+    with counted() as stats:
+        batch = runs.run(kind, [make_line(uuid4().hex) for _ in range(FEW_ROWS)], currency="CAD")
+    assert stats.statements <= per_line * FEW_ROWS + OF_THE_BATCH
+    assert count_undo(batch) <= per_undone_line * FEW_ROWS + OF_THE_BATCH
+
+
+def test_a_purchase_order_that_was_sent_comes_in_by_one_write(api, lines):
+    supplier = api.call("POST", "/suppliers", name=uuid4().hex)["name"]
+    order = {"supplier": supplier, "status": "SENT", "items": [{"sku": lines[0].after["sku"], "quantity": 1}]}
+    with counted() as stats:
+        batch = runs.run("purchases", [order | {"number": uuid4().hex} for _ in range(FEW_ROWS)], currency="CAD")
+    assert stats.statements <= 9 * FEW_ROWS + OF_THE_BATCH
+    assert api.call("GET", f"/purchase-orders/{batch.lines[0].planned_id}")["status"] == "SENT"
