@@ -13,9 +13,9 @@ class ProductDigest(StoreModel):
     """A 64th of the catalogue. Serves: reports that group or search all products.
 
     It is derived, and backups leave it out. One plain write replaces a row, so it is whole whichever process writes
-    last. The four texts are packed JSON by product, like the sums of sales: a report reads thousands of entries.
+    last. The six texts are packed JSON by product, like the sums of sales: a report reads thousands of entries.
 
-    Partition size: 1 row. It has about 300 bytes for each product, and 12 for each day on which a stock has moved.
+    Partition size: 1 row. It has about 700 bytes for each product, and 12 for each day on which a stock has moved.
     """
 
     __table_name__ = "product_digests"
@@ -31,3 +31,6 @@ class ProductDigest(StoreModel):
     supplies = columns.Text()
     last_paid = columns.Text()
     flows = columns.Text()
+    holdings = columns.Text()
+    books = columns.Text()
+    """These two are empty in a large chain, where they would be too large to store every minute."""

@@ -32,6 +32,7 @@ from store_manager.maintenance.audit.purchasing import ConsignmentCheck
 from store_manager.maintenance.audit.reservations import ReservationCheck
 from store_manager.maintenance.audit.sales import SalesSumCheck
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from store_manager.maintenance.audit.stock_digest import StockDigestCheck
 from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.maintenance.audit.tills import ShiftCheck
 from store_manager.services.access import callers
@@ -80,6 +81,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         *indexes.plan(grace, [listed_holders, listed_orders, listed_consignments]),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
         StockBooksCheck(grace),
+        StockDigestCheck(grace),
         SalesSumCheck(grace),
         bookings,
         CardCheck(grace, bookings.checksums),

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from datetime import datetime
 from enum import IntEnum
 from itertools import accumulate
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from store_manager.dao import month_closings as closing_rows
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.text.normalization import normalize_category
 from store_manager.services.valuation import valuations
@@ -18,13 +20,15 @@ if TYPE_CHECKING:
     from datetime import date
 
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
+    from store_manager.models.valuations import Valuation
     from store_manager.services.valuation.bases import Basis
     from store_manager.services.valuation.rules import Move
 
 COLUMNS = (
     *("product_id", "sku", "name", "state", "created_at", "updated_at", "tracked", "unit", "price_per"),
     *("family", "options", "option_names", "category", "brand", "tags", "supplier"),
-    *("pack_size", "purchase_cost", "low_stock_at", "reorder_points", "reorder_targets"),
+    *("pack_size", "purchase_cost", "low_stock_at", "reorder_points", "reorder_targets", "price", "prices"),
 )
 """The columns of a product from which its entries are made."""
 
@@ -64,6 +68,29 @@ class Supply(NamedTuple):
     @property
     def updated_at(self) -> None:
         """A product on sale has followed every renaming that has ended, so it needs no time."""
+
+
+class Holdings(NamedTuple):
+    """What values the units that a product has now. Most fields are those of `Product`, as texts."""
+
+    name: str
+    state: str
+    category: str | None
+    updated_at: str | None
+    price: str
+    prices: dict[str, str]
+    price_per: int
+    cost: str | None
+    """That of its `Valuation`. It may not fit a number of 64 bits."""
+    stocks: list[list[Any]]
+    """Each has its location, its units on hand and sold ahead, its version, and the time of that."""
+
+
+class OpenBooks(NamedTuple):
+    """The packed books of a `Valuation`, and the closing that they follow."""
+
+    closing_id: str
+    books: str
 
 
 class Kind(IntEnum):
@@ -139,6 +166,42 @@ def make_supplies(products: Iterable[Product], locations: Sequence[str]) -> dict
         )
         for one in found
     }
+
+
+def make_holdings(products: Sequence[Product], basis: Basis) -> dict[str, Holdings]:
+    """Return the holdings of each product. Raises `ReportNotReady`."""
+    product_ids = [one.product_id for one in products]
+    stocks, rows = valuations.read_stocks(product_ids, basis.locations), valuations.find(product_ids, basis)
+    return {
+        one.product_id.hex: describe_holdings(one, stocks[one.product_id], rows[one.product_id]) for one in products
+    }
+
+
+def describe_holdings(product: Product, stocks: Iterable[Stock], row: Valuation) -> Holdings:
+    """Return the holdings of a product with these stocks and this valuation."""
+    return Holdings(
+        product.name,
+        str(product.state),
+        product.category,
+        product.updated_at and product.updated_at.isoformat(),
+        str(product.price),
+        {location: str(price) for location, price in (product.prices or {}).items()},
+        product.price_per,
+        None if row.cost is None else str(row.cost),
+        [[one.place.location, one.on_hand, one.units_sold_ahead, one.version, str(one.updated_at)] for one in stocks],
+    )
+
+
+def make_open_books(products: Iterable[Product], basis: Basis) -> dict[str, OpenBooks]:
+    """Return the books of each product after the newest closing. Raises `ReportNotReady`."""
+    product_ids, closing = [one.product_id for one in products], next(reversed(closing_rows.list_valid()), None)
+    rows = valuations.find_books(product_ids, basis.locations, datetime.max, basis, closing, valuations.BY_KEY)  # noqa: DTZ901
+    return {key.hex: describe_open_books(row) for key, row in rows.items()}
+
+
+def describe_open_books(row: Valuation) -> OpenBooks:
+    """Return the books of a valuation."""
+    return OpenBooks(str(row.closing_id), row.books)
 
 
 def make_flows(products: Iterable[Product], basis: Basis, first_day: date) -> dict[str, list[Flow]]:

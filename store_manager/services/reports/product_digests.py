@@ -20,6 +20,7 @@ import orjson
 from store_manager import clocks
 from store_manager.dao import chunks
 from store_manager.dao import listings as listing_rows
+from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import product_digests as digest_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import scans as scanned_rows
@@ -29,7 +30,7 @@ from store_manager.services.catalogue import suppliers
 from store_manager.services.events import feed
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.reports import digest_entries, stock_scans
-from store_manager.services.reports.digest_entries import Label, Supply
+from store_manager.services.reports.digest_entries import Holdings, Label, OpenBooks, Supply
 from store_manager.services.requests import long_reports, throttling
 from store_manager.services.system import leases, upgrades
 from store_manager.services.valuation.bases import Basis
@@ -48,8 +49,9 @@ MAX_AGE = timedelta(hours=1)
 REBUILD_AFTER = timedelta(days=1)
 
 PRODUCTS_AT_ONCE = 200
+MAX_VALUED_LOCATIONS = 3
 
-_FORMAT = 1
+_FORMAT = 2
 
 
 class Digest:
@@ -62,7 +64,10 @@ class Digest:
         self._basis = Basis.of()
         first_stored_day = date(self._basis.day_of(clocks.now()).year - 1, 1, 1)
         self._first_day = min(first_day, first_stored_day)
-        self.basis = f"{_FORMAT} {self._first_day} {self._basis.describe(self._basis.locations)}"
+        closing_id = next((one.closing_id for one in reversed(closing_rows.list_valid())), None)
+        self.has_values = len(self._basis.locations) <= MAX_VALUED_LOCATIONS
+        """Whether it has the holdings and the open books."""
+        self.basis = f"{_FORMAT} {self._first_day} {closing_id} {self._basis.describe(self._basis.locations)}"
         self.rows = digest_rows.list_all() if may_use_stored else []
         self.position = self._find_position(self.rows)
         """Up to where the stored digest is right; None if it is of no use."""
@@ -92,9 +97,19 @@ class Digest:
         """Return the flows of the products. A stored one is a plain list of its fields."""
         return self._read("flows", lambda some: digest_entries.make_flows(some, self._basis, self._first_day), keys)
 
+    def read_holdings(self) -> dict[str, Holdings]:
+        """Return the holdings of the products."""
+        found = self._read("holdings", lambda some: digest_entries.make_holdings(some, self._basis))
+        return dict(zip(found, map(Holdings._make, found.values()), strict=True))
+
+    def read_open_books(self) -> dict[str, OpenBooks]:
+        """Return the books that the products have of the open days."""
+        found = self._read("books", lambda some: digest_entries.make_open_books(some, self._basis))
+        return dict(zip(found, map(OpenBooks._make, found.values()), strict=True))
+
     def read_last_paid(self) -> dict[str, str | None]:
         """Return the last prices that their own suppliers were paid, but only for the products of which it is known."""
-        found = self._read_stored("last_paid") or {}
+        found = self.read_stored("last_paid") or {}
         for product_id in self.changes.otherwise:
             found.pop(product_id.hex, None)
         return found
@@ -116,7 +131,7 @@ class Digest:
     def _read(
         self, column: str, make: Callable[[list[Product]], dict[str, Any]], keys: Collection[str] | None = None
     ) -> dict[str, Any]:
-        if (entries := self._read_stored(column)) is None:
+        if (entries := self.read_stored(column)) is None:
             entries = {}
             products = self._all_products if keys is None else _find_products(map(UUID, keys))
         else:
@@ -128,7 +143,8 @@ class Digest:
             long_reports.advance(start / len(products))
         return entries
 
-    def _read_stored(self, column: str) -> dict[str, Any] | None:
+    def read_stored(self, column: str) -> dict[str, Any] | None:
+        """Return a part as it is stored, without the `changes`; None if it is of no use."""
         rows = digest_rows.list_all(column) if self.position else []
         position = self._find_position(rows)
         if not (position and self.position) or position < self.position:  # another process has just stored an older one
@@ -191,6 +207,8 @@ def _store(digest: Digest, state: ProductDigest) -> None:
         "supplies": _pack(digest.read_supplies()),
         "last_paid": _pack(digest.complete_last_paid()),
         "flows": _pack(digest.read_flows()),
+        "holdings": _pack(digest.read_holdings() if digest.has_values else {}),
+        "books": _pack(digest.read_open_books() if digest.has_values else {}),
     }
     for shard in range(SHARDS):
         digest_rows.store(state.replace(shard=shard, **{column: texts[shard] for column, texts in packed.items()}))

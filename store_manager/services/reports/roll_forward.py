@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.errors import ReportNotReady
 from store_manager.services.reports import holdings, stock_scans, stock_totals, top_lines, whole_stock
+from store_manager.services.reports.digested_stock import choose_reader
 from store_manager.services.reports.stock_accounts import StockAccounts
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.reports.stock_totals import Totals
@@ -122,10 +123,10 @@ def sum_stocks(days: DayRange, product_id: UUID | None, cursor: str | None) -> t
 @long_reports.resumable
 def read_figures(days: DayRange, product_id: UUID | None = None) -> Figures:
     """Return the figures of all stocks, or of one product's. Raises `ReportNotReady`."""
-    accounts, scope = Accounts(days.start, days.end), Scope(days.location, product_id)
+    accounts, stocks = Accounts(days.start, days.end), choose_reader(Scope(days.location, product_id))
     if product_id is None:
-        return _Sums(stock_totals.read(accounts, scope)).to_figures(accounts.basis)
-    own = [stock.account for stock in whole_stock.walk_accounts(accounts, scope, whole_stock.STATES)]
+        return _Sums(stock_totals.read(accounts, stocks)).to_figures(accounts.basis)
+    own = [stock.account for stock in stocks.walk_accounts(accounts, whole_stock.STATES)]
     entries = [entry for account in own for entry in account.entries]
     totals = Totals([account.opening for account in own], entries, [account.closing for account in own])
     return _Sums(totals).to_figures(accounts.basis)
@@ -157,7 +158,7 @@ def rank_stocks(days: DayRange, product_id: UUID | None, figure: str | None, top
     """Return the stocks of `find_stocks` that add or take the most, by default at the end. Raises `ReportNotReady`."""
     accounts = Accounts(days.start, days.end)
     basis = accounts.basis
-    stocks = whole_stock.walk_accounts(accounts, Scope(days.location, product_id), whole_stock.NAMES)
+    stocks = choose_reader(Scope(days.location, product_id)).walk_accounts(accounts, whole_stock.NAMES)
     summed = (_SummedStock(product, location, _Sums.of(account)) for product, location, account in stocks)
 
     def amounts_of(stock: _SummedStock) -> dict[str, Decimal]:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.services.reports import stock_totals
 from store_manager.services.reports.roll_forward import AMOUNTS
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.reports.whole_stock import WholeStock
 from store_manager.services.requests import long_reports
 from store_manager.services.shop.values import SOLD_AHEAD
 from store_manager.services.valuation.accounts import Accounts
@@ -51,7 +52,8 @@ def sum_debits(days: DayRange) -> dict[Document, dict[str, Decimal]]:
     """Return what each document debits to each account. A credit is negative. Raises `ReportNotReady`."""
     accounts = Accounts(days.start, days.end)
     sums = defaultdict[Document, Counter[str]](Counter)
-    for entry, _ in stock_totals.read(accounts, Scope(days.location)).entries:
+    stocks = WholeStock(Scope(days.location))  # what leaves for an accounting program rests on no digest
+    for entry, _ in stock_totals.read(accounts, stocks).entries:
         debits = sums[Document(entry.day, entry.place.location, entry.is_correction)]
         debits[GOODS_IN_TRANSIT if entry.place.is_transit else INVENTORY] += entry.value
         debits[_ACCOUNT_OF[entry.figure]] -= entry.value

@@ -15,6 +15,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.stocks import MovementReason, stock_id_of
 from store_manager.services.catalogue.selections import Selection
 from store_manager.services.reports import sales, stock_scans, top_lines, whole_stock
+from store_manager.services.reports.digested_stock import choose_reader
 from store_manager.services.reports.stock_accounts import Valued
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports, paging
@@ -75,7 +76,8 @@ def find_page(days: DayRange, selection: Selection, *, limit: int, cursor: str |
     def describe(product_ids: list[UUID], codes: list[str], /) -> Iterator[tuple[StockPlace, UnsoldStock | None]]:
         stocks = _keep_without_sale(stock_scans.list_stocks(product_ids, codes), sold)
         found = stock_scans.find_products({stock.place.product_id for stock in stocks})
-        return _describe(days, stocks, {key: product for key, product in found.items() if selection.matches(product)})
+        products = {key: product for key, product in found.items() if selection.matches(product)}
+        return _describe(days, stocks, products, {})
 
     lines, last = stock_scans.read_lines(Scope(days.location), describe, after=after, limit=limit)
     return paging.Page(lines, paging.encode_cursor(last) if last else None)
@@ -88,14 +90,14 @@ def rank(days: DayRange, selection: Selection, top: Top) -> Ranking[UnsoldStock]
 
 @long_reports.resumable
 def _rank(days: DayRange, facets: tuple[tuple[Facet, frozenset[str]], ...], top: Top) -> Ranking[UnsoldStock]:
-    scope, selection = Scope(days.location), Selection(dict(facets))
-    find_products = partial(whole_stock.find_products, scope, (*whole_stock.NAMES, *selection.columns))
+    reader, selection = choose_reader(Scope(days.location)), Selection(dict(facets))
+    find_products = partial(reader.find_products_and_costs, (*whole_stock.NAMES, *selection.columns))
     with long_reports.step(0, 0.4):
-        sold, found = parallel.run(partial(_list_sold, days), find_products, pool="whole stock")
+        sold, (found, costs) = parallel.run(partial(_list_sold, days), find_products, pool="unsold goods")
     products = {key: product for key, product in found.items() if key.hex not in sold and selection.matches(product)}
     with long_reports.step(0.4, 1):
-        portions = (_keep_without_sale(stocks, sold) for stocks in whole_stock.walk_stocks(scope, products))
-        lines = (line for stocks in portions for _, line in _describe(days, stocks, products) if line)
+        portions = (_keep_without_sale(stocks, sold) for stocks in reader.walk_stocks(products, days.bounds[0]))
+        lines = (line for stocks in portions for _, line in _describe(days, stocks, products, costs) if line)
         return top_lines.rank(lines, top, lambda line: {"value": line.on_hand.value})
 
 
@@ -104,18 +106,19 @@ def _keep_without_sale(stocks: list[Stock], sold: frozenset[object]) -> list[Sto
 
 
 def _describe(
-    days: DayRange, stocks: list[Stock], products: Mapping[UUID, Product]
+    days: DayRange, stocks: list[Stock], products: Mapping[UUID, Product], known_costs: Mapping[UUID, int | None]
 ) -> Iterator[tuple[StockPlace, UnsoldStock | None]]:
     """Yield each stock without a sale, with its line if its product is among these and was there all the time."""
     basis = Basis.of()
-    valued = valuations.find(products.keys() & {stock.place.product_id for stock in stocks}, basis)
+    product_ids = {stock.place.product_id for stock in stocks}
+    valued = valuations.find([key for key in product_ids if key in products and key not in known_costs], basis)
     since = days.bounds[0]
 
     def describe_stock(stock: Stock) -> UnsoldStock | None:
         product_id, location = stock.place
         if product_id not in products or not _was_there(stock, days):
             return None
-        value = basis.value(stock.on_hand, valued[product_id].cost)
+        value = basis.value(stock.on_hand, valued[product_id].cost if product_id in valued else known_costs[product_id])
         return UnsoldStock(products[product_id], location, Valued(stock.on_hand, value))
 
     moved = dict(stock_scans.describe_each([stock for stock in stocks if stock.updated_at >= since], describe_stock))

@@ -18,16 +18,19 @@ from store_manager.services.reports import stock_scans
 from store_manager.services.reports.stock_accounts import StockAccount
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
+from store_manager.services.valuation import valuations
+from store_manager.services.valuation.bases import Basis
 from store_manager.services.valuation.valuations import Lookup
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.stocks import Stock, StockPlace
     from store_manager.models.valuations import Valuation
-    from store_manager.services.valuation.accounts import Accounts
+    from store_manager.services.valuation.accounts import Account, Accounts
 
 MAX_SCANNED_LOCATIONS = 3
 """A scan reads the stocks of all locations. In a larger chain, one location is read faster by its keys."""
@@ -36,7 +39,7 @@ STOCKS_AT_ONCE = 2_000
 
 STATES = ("product_id", "state")
 NAMES = (*STATES, "name")
-PRICES = (*STATES, "category", "price", "prices", "price_per", "currency", "updated_at")
+PRICES = (*STATES, "category", "price", "prices", "price_per", "updated_at")
 """Which columns of the products a report needs."""
 
 
@@ -45,13 +48,6 @@ def scan_products(columns: Sequence[str]) -> Iterator[Product]:
     for page in scanned_rows.scan_table(Product, columns):
         yield from page.items
         long_reports.advance()
-
-
-def find_products(scope: Scope, columns: Sequence[str]) -> dict[UUID, Product]:
-    """Return at least these columns of the products that reports show, in the order of their tokens."""
-    if scope.product_id:
-        return stock_scans.find_products([scope.product_id])
-    return stock_scans.keep_reported(scan_products(columns))
 
 
 def read_portions[T](read: Callable[[list[UUID]], T], product_ids: Collection[UUID], scope: Scope) -> Iterator[T]:
@@ -64,18 +60,6 @@ def read_portions[T](read: Callable[[list[UUID]], T], product_ids: Collection[UU
 
 def _is_small_chain() -> bool:
     return len(Scope(ALL).locations) <= MAX_SCANNED_LOCATIONS
-
-
-def walk_stocks(scope: Scope, products: Collection[UUID]) -> Iterator[list[Stock]]:
-    """Yield the stocks that these products have in a scope, some at a time, with the columns of `scan_heads`."""
-    locations = scope.locations
-    if scope.product_id or not (scope.location == ALL or _is_small_chain()):
-        yield from read_portions(partial(stock_scans.list_stocks, locations=locations), products, scope)
-        return
-    for page in parallel.read_ahead(scanned_rows.scan_heads()):
-        stocks = (stock for stock in page.items if stock.version)
-        yield [stock for stock in stocks if stock.place.location in locations and stock.place.product_id in products]
-        long_reports.advance(page.reached)
 
 
 class _RangeLookup(Lookup):
@@ -95,43 +79,76 @@ class _ScannedLookup(_RangeLookup):
         return self._versions
 
 
-def _choose_lookup(accounts: Accounts, scope: Scope) -> Lookup:
-    """Return the fastest lookup. A report with today must compare the version of every stock."""
-    has_today = accounts.last >= accounts.basis.day_of(clocks.now())
-    if has_today and not scope.product_id and _is_small_chain():
-        return _ScannedLookup(stock for page in scanned_rows.scan_heads() for stock in page.items)
-    return _RangeLookup()
-
-
-def _prepare(accounts: Accounts, scope: Scope, columns: Sequence[str]) -> tuple[dict[UUID, Product], Lookup]:
-    return parallel.run(
-        partial(find_products, scope, columns), partial(_choose_lookup, accounts, scope), pool="whole stock"
-    )
-
-
-def walk_accounts(accounts: Accounts, scope: Scope, columns: Sequence[str]) -> Iterator[StockAccount]:
-    """Yield the account of every stock that has books on these days, with these columns of its product."""
-    products, lookup = _prepare(accounts, scope, columns)
-    for found in read_portions(partial(accounts.read, locations=scope.locations, lookup=lookup), products, scope):
-        for product_id, by_location in found.items():
-            yield from (StockAccount(products[product_id], *one) for one in by_location.items())
-
-
 class ClosingsChanged(Exception):
     """A month was closed or reopened during a scan, so the caller begins again."""
 
 
-def walk_open_books(accounts: Accounts, scope: Scope) -> Iterator[tuple[UUID, str]]:
-    """Yield the packed books that each product has of the open days. Raises `ClosingsChanged`."""
-    if not accounts.has_open_days:
-        return
-    products, lookup = _prepare(accounts, scope, STATES)
+class WholeStock:
+    """Reads the stocks of a scope from their tables."""
 
-    def read(product_ids: list[UUID]) -> dict[UUID, str]:
-        found = accounts.read_open_books(product_ids, scope.locations, lookup)
-        if found is None:
-            raise ClosingsChanged
-        return found
+    def __init__(self, scope: Scope) -> None:
+        self.scope = scope
 
-    for found in read_portions(read, products, scope):
-        yield from found.items()
+    def find_products(self, columns: Sequence[str]) -> dict[UUID, Product]:
+        """Return at least these columns of the products that reports show."""
+        if self.scope.product_id:
+            return stock_scans.find_products([self.scope.product_id])
+        return stock_scans.keep_reported(scan_products(columns))
+
+    def find_products_and_costs(self, columns: Sequence[str]) -> tuple[dict[UUID, Product], dict[UUID, int | None]]:
+        """Return `find_products`, and the present costs of most of them."""
+        if self.scope.product_id:
+            return self.find_products(columns), {}
+        scan_costs = partial(valuations.scan_present_costs, Basis.of())
+        return parallel.run(partial(self.find_products, columns), scan_costs, pool="whole stock")
+
+    def walk_stocks(self, products: Collection[UUID], since: datetime) -> Iterator[list[Stock]]:  # noqa: ARG002
+        """Yield the stocks of these products, some at a time, with their units, their version and its time.
+
+        Those that have moved since a moment (naive UTC) have all that a `History` needs.
+        """
+        scope, locations = self.scope, self.scope.locations
+        if scope.product_id or not (scope.location == ALL or _is_small_chain()):
+            yield from read_portions(partial(stock_scans.list_stocks, locations=locations), products, scope)
+            return
+        for page in parallel.read_ahead(scanned_rows.scan_heads()):
+            here = (stock for stock in page.items if stock.version and stock.place.location in locations)
+            yield [stock for stock in here if stock.place.product_id in products]
+            long_reports.advance(page.reached)
+
+    def walk_accounts(self, accounts: Accounts, columns: Sequence[str]) -> Iterator[StockAccount]:
+        """Yield the account of every stock that has books on these days, with these columns of its product."""
+        products, lookup = self._prepare(accounts, columns)
+        return self._list_accounts(partial(accounts.read, locations=self.scope.locations, lookup=lookup), products)
+
+    def _list_accounts(
+        self, read: Callable[[list[UUID]], dict[UUID, dict[str, Account]]], products: dict[UUID, Product]
+    ) -> Iterator[StockAccount]:
+        for found in read_portions(read, products, self.scope):
+            for product_id, by_location in found.items():
+                yield from (StockAccount(products[product_id], *one) for one in by_location.items())
+
+    def walk_open_books(self, accounts: Accounts) -> Iterator[tuple[UUID, str]]:
+        """Yield the packed books that each product has of the open days. Raises `ClosingsChanged`."""
+        products, lookup = self._prepare(accounts, STATES)
+
+        def read(product_ids: list[UUID]) -> dict[UUID, str]:
+            found = accounts.read_open_books(product_ids, self.scope.locations, lookup)
+            if found is None:
+                raise ClosingsChanged
+            return found
+
+        for found in read_portions(read, products, self.scope):
+            yield from found.items()
+
+    def _prepare(self, accounts: Accounts, columns: Sequence[str]) -> tuple[dict[UUID, Product], Lookup]:
+        """Return the products in the order of their tokens, which the lookup needs."""
+        find_products = partial(WholeStock.find_products, self, columns)
+        return parallel.run(find_products, partial(self._choose_lookup, accounts), pool="whole stock")
+
+    def _choose_lookup(self, accounts: Accounts) -> Lookup:
+        """Return the fastest lookup. A report with today must compare the version of every stock."""
+        has_today = accounts.last >= accounts.basis.day_of(clocks.now())
+        if has_today and not self.scope.product_id and _is_small_chain():
+            return _ScannedLookup(stock for page in scanned_rows.scan_heads() for stock in page.items)
+        return _RangeLookup()

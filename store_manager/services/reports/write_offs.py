@@ -15,6 +15,7 @@ from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
 from store_manager.services.reports import holdings, stock_scans, stock_totals, top_lines, whole_stock
+from store_manager.services.reports.digested_stock import choose_reader
 from store_manager.services.reports.stock_accounts import StockAccounts, Valued
 from store_manager.services.requests import long_reports
 from store_manager.services.requests.page_cache import PageShare
@@ -90,7 +91,8 @@ def _list_suspects(accounts: StockAccounts, scope: Scope, incoming: dict[UUID, C
     """Return the products that may have lost units, in the order in which they are read fastest."""
     if scope.product_id:
         return [scope.product_id]
-    return valuation_rows.sort_by_bucket({*stock_totals.find_products_with_losses(accounts, scope), *incoming})
+    with_losses = stock_totals.find_products_with_losses(accounts, choose_reader(scope))
+    return valuation_rows.sort_by_bucket({*with_losses, *incoming})
 
 
 def _list_amounts(line: WriteOff) -> dict[str, Decimal | None]:

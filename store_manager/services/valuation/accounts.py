@@ -18,7 +18,7 @@ from store_manager.services.valuation import packing, valuations
 from store_manager.services.valuation.bases import Basis
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+    from collections.abc import Collection, Mapping, Sequence
     from datetime import date
     from uuid import UUID
 
@@ -73,6 +73,16 @@ class Accounts:
         of_open_days = self.read_open_books(product_ids, locations, lookup)
         if of_open_days is None:
             return self.read(product_ids, locations, figures, lookup)
+        return self.complete(product_ids, locations, of_open_days, figures)
+
+    def complete(
+        self,
+        product_ids: Collection[UUID],
+        locations: Sequence[str],
+        of_open_days: Mapping[UUID, str],
+        figures: Collection[Figure] = (),
+    ) -> dict[UUID, dict[str, Account]]:
+        """Return the accounts of `read` for products with these packed books of the open days."""
         closed = valuation_rows.find_closed(self.closed_months, product_ids, "books")
         packed = [*((row.product_id, row.books) for row in closed), *of_open_days.items()]
         if figures:

@@ -144,7 +144,7 @@ def test_the_loss_of_a_transfer_counts_at_its_source_until_the_goods_turn_up(api
 
 @pytest.mark.usefixtures("chain")
 def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch):
-    category, walk_stocks = shops.new_key(), whole_stock.walk_stocks
+    category, walk_stocks = shops.new_key(), whole_stock.WholeStock.walk_stocks
     item = new_item(on_hand=None, category=category)
     api.adjust(item, 5, unit_cost="2.00")
     transfer = api.call("POST", "/transfers", **{"from": "main", "to": "north"}, items=[one(item, quantity=3)])
@@ -156,7 +156,7 @@ def test_goods_that_arrive_while_the_stock_is_valued_count_once(api, monkeypatch
         transfers.receive(UUID(transfer["transfer_id"]), [Item(UUID(item["product_id"]), 3)])
         return walk_stocks(*scope, **options)
 
-    monkeypatch.setattr(whole_stock, "walk_stocks", arrive_first)
+    monkeypatch.setattr(whole_stock.WholeStock, "walk_stocks", arrive_first)
     sums = api.call("GET", "/stocks/reports/value?location=all")["categories"]
     assert [pick(line, "at_cost in_transit") for line in sums if line["category"] == category] == [("4.00", "6.00")]
 

@@ -8,16 +8,20 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
+from store_manager.dao import product_digests as digest_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import valuations as valuation_rows
 from store_manager.http.contexts import EXTENSION
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.month_closings import ClosedStockSumCheck
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from store_manager.maintenance.audit.stock_digest import StockDigestCheck
 from store_manager.models import ClosedStockSum
 from store_manager.models.claims import ResourceState
-from store_manager.services.reports import month_closings, top_lines, whole_stock
+from store_manager.services.events import watermark
+from store_manager.services.reports import month_closings, product_digests, top_lines, whole_stock
 from store_manager.services.reports.roll_forward import SHOWN
+from store_manager.services.reports.whole_stock import WholeStock
 from store_manager.services.upkeep import automatic_closings
 from store_manager.services.valuation import valuations
 from tests.support.database import keyspaces
@@ -132,15 +136,15 @@ def test_wrong_sums_are_found_and_missing_ones_are_made_again(api):
 
 def test_a_month_that_is_reopened_during_a_report_counts_once(api, monkeypatch):
     url = f"{REPORTS}/roll-forward?{WINTER}&location=all"
-    closing, walk = api.get(url)["closing"], whole_stock.walk_open_books
+    closing, walk = api.get(url)["closing"], WholeStock.walk_open_books
 
     def reopen_first(*given):
-        monkeypatch.setattr(whole_stock, "walk_open_books", walk)
+        monkeypatch.setattr(WholeStock, "walk_open_books", walk)
         month_closings.reopen(month_closings.list_closings()[0].closed.closing_id)
         return walk(*given)
 
     api.sell(item(api.ids["Rug"], 1))
-    monkeypatch.setattr(whole_stock, "walk_open_books", reopen_first)
+    monkeypatch.setattr(WholeStock, "walk_open_books", reopen_first)
     during = api.get(url)
     assert (during, Decimal(during["closing"])) == (api.get(url), Decimal(closing) - 40)
 
@@ -170,3 +174,58 @@ def test_the_top_of_a_report_has_its_largest_lines_and_the_totals_of_all(api, mo
     api.app.extensions[EXTENSION].roles["manager"] -= {"report_margins"}
     blind = manager.get(f"{REPORTS}/inventory?top=3").json
     assert ([line["name"] for line in blind["stocks"]], blind["totals"]["value"]) == (["Lamp", "Mug", "Rug"], None)
+
+
+def test_the_digest_gives_what_the_tables_do_also_after_later_changes(api, travel, monkeypatch):
+    lamp, mug, vase, rug = (item(key, 1) for key in api.ids.values())
+    api.call("PATCH", f"/products/{mug['product_id']}", prices={"north": "77.00"}, category="Kitchen")
+    api.sell(item(vase["product_id"], 20), sold_at="2020-02-03T11:00:00Z")
+    sent = transfer(api, item(rug["product_id"], 2)).sent()
+    travel.by(hours=1)
+    with watermark.advancing(timedelta(0)):
+        pass
+    travel.by(seconds=1)
+    product_digests.catch_up()
+    urls = [
+        *(f"roll-forward?{period}&location=all" for period in PERIODS),
+        *(f"value?{query}" for query in ("location=all", "location=north", "day=2019-12-31", "day=2020-02-02")),
+        *(f"inventory?top=9&{query}" for query in ("location=all", "at=2019-12-25T00:00:00Z", "day=2020-02-02")),
+        *(f"{name}?{WINTER}&top=9&location=all" for name in ("write-offs", "roll-forward/stocks")),
+        *(f"unsold?top=9&{query}" for query in ("days=5&location=all", "days=40", "days=5&category=Kitchen")),
+    ]
+
+    def assert_both_agree():
+        from_digest = [api.get(f"{REPORTS}/{url}") for url in urls]
+        with monkeypatch.context() as without:
+            without.setattr(digest_rows, "list_all", lambda *_: [])
+            assert from_digest == [api.get(f"{REPORTS}/{url}") for url in urls]
+        assert audit(StockDigestCheck) == []
+
+    assert_both_agree()
+    with monkeypatch.context() as counted:
+        counted.setattr(whole_stock, "scan_products", scans := Mock(wraps=whole_stock.scan_products))
+        for url in urls[:-1]:
+            api.get(f"{REPORTS}/{url}")
+    assert not scans.called
+
+    api.sell(lamp)
+    api.revalue(mug, 9)
+    sent.post("closing")
+    api.call("PATCH", f"/products/{vase['product_id']}", price="1.00")
+    new_goods(3, cost=1)
+    travel.by(seconds=1)
+    assert_both_agree()
+
+
+def test_a_wrong_digest_is_found_and_discarded(api, travel):
+    url = f"{REPORTS}/roll-forward?{WINTER}&location=all"
+    travel.by(hours=1)
+    with watermark.advancing(timedelta(0)):
+        right = api.get(url)
+    product_digests.catch_up()
+    for row in digest_rows.list_all("books"):
+        digest_rows.store(row.replace(books=row.books.replace("40000", "40001")))
+    assert api.get(url) != right
+    [finding] = audit(StockDigestCheck)
+    finding.repair()
+    assert (finding.code, api.get(url), audit(StockDigestCheck)) == (Code.VALUATION_WRONG, right, [])

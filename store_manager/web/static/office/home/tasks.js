@@ -50,8 +50,8 @@ const t = texts("home");
 const PAGE = 100;
 const MAX_FLAGGED = 20;
 
-/** How many pages of low stock are read at each location. Beyond them, the count says that there are more. */
-const MAX_STOCK_PAGES = 10;
+/** How many pages of low stock the locations share; each gets at least one. Beyond them, the count says that there are more. */
+const MAX_STOCK_PAGES = 3;
 
 /**
  * Return the task of these entries, with their number in its title.
@@ -128,7 +128,7 @@ async function readLowStock(place) {
   const found = [];
   // One after the other, because the tills share the server.
   for (const one of shown) {
-    found.push(await readLow(one));
+    found.push(await readLow(one, Math.floor(MAX_STOCK_PAGES / shown.length)));
   }
   const lines = found.flatMap((one) => one.lines).sort(byUrgency);
   const entries = lines.map(({ location, ...line }) => ({
@@ -142,8 +142,8 @@ async function readLowStock(place) {
   return counted("low", entries, isPartial, { hint: firstNames(entries), all: href("stock") });
 }
 
-/** A product that was never counted at a location is not running low there. @param {string} location */
-async function readLow(location) {
+/** A product that was never counted at a location is not running low there. @param {string} location @param {number} maxPages */
+async function readLow(location, maxPages) {
   const query = { counted: true, limit: PAGE, location: named(location) };
   /** @type {Schema<"StockLine">[]} */
   const lines = [];
@@ -154,7 +154,7 @@ async function readLow(location) {
     const page = await call("GET", "/stocks/reports/low-stock", { query: { ...query, cursor } });
     lines.push(...page.stocks);
     cursor = page.next;
-  } while (cursor && ++requests < MAX_STOCK_PAGES);
+  } while (cursor && ++requests < maxPages);
   return { lines: lines.map((line) => ({ ...line, location })), isPartial: Boolean(cursor) };
 }
 
