@@ -16,7 +16,7 @@ from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.month_closings import ClosedStockSumCheck
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.maintenance.audit.stock_digest import StockDigestCheck
-from store_manager.models import ClosedStockSum
+from store_manager.models import ClosedStockSum, ProductDigest
 from store_manager.models.claims import ResourceState
 from store_manager.services.events import watermark
 from store_manager.services.reports import month_closings, product_digests, top_lines, whole_stock
@@ -224,7 +224,7 @@ def test_a_wrong_digest_is_found_and_discarded(api, travel):
         right = api.get(url)
     product_digests.catch_up()
     for row in digest_rows.list_all("books"):
-        digest_rows.store(row.replace(books=row.books.replace("40000", "40001")))
+        digest_rows.store(ProductDigest(shard=row.shard, books=row.books.replace("40000", "40001")))
     assert api.get(url) != right
     [finding] = audit(StockDigestCheck)
     finding.repair()
