@@ -22,6 +22,8 @@ class FrozenMap(columns.Map):
 class FrozenList(columns.List):
     """A list that is written whole."""
 
-    def __init__(self, value_type: columns.Column, **options: Any) -> None:
+    def __init__(
+        self, value_type: columns.Text | columns.UUID | columns.Tuple | columns.UserDefinedType, **options: Any
+    ) -> None:
         super().__init__(value_type, **options)
         self._freeze_db_type()

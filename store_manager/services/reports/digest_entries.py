@@ -183,7 +183,7 @@ def describe_holdings(product: Product, stocks: Iterable[Stock], row: Valuation)
         product.name,
         str(product.state),
         product.category,
-        product.updated_at and product.updated_at.isoformat(),
+        product.updated_at.isoformat() if product.updated_at else None,
         str(product.price),
         {location: str(price) for location, price in (product.prices or {}).items()},
         product.price_per,
