@@ -55,7 +55,7 @@ def test_a_delivery_without_an_order_follows_its_batches_its_corrected_cost_and_
 
     movement_id = api.call("GET", f"/stocks/{mug}/movements")["movements"][0]["movement_id"]
     acme.receive((mug, 10, {"arrived_as": movement_id, "value": "45.00"}))
-    api.call("DELETE", f"/batches/{second['batch_id']}")
+    api.call("DELETE", f"/batches/{second['batch_id']}", status=207)
     (detailed,) = api.call("GET", f"{acme.url}/deliveries/items?delivery_id={delivery['delivery_id']}")["deliveries"]
     assert pick(detailed, "value is_estimated") == ("45.00", False)
     assert [pick(one, "product_id quantity unit_cost") for one in detailed["items"]] == [(mug, 10, "4.50")]
