@@ -71,7 +71,7 @@ class ReducedLabel(StoreModel):
     __table_name__ = "reduced_labels"
 
     location = shown(columns.Text(partition_key=True), "The only location at which it is valid", example="main")
-    code = shown(columns.Text(primary_key=True), "The code in its bars", example="RL261122481516")
+    code = shown(columns.Text(primary_key=True), "The code in its bars", example="R261122481516")
     label_id = hidden(columns.UUID())
     """Follows from the idempotency key, and so tells a repeated request from another one with the same code."""
     request_digest = hidden(columns.Text())

@@ -330,7 +330,7 @@ class OrderRow(VersionedModel):
     """The cancellations that have ended an offer for the rest, oldest first. Only the first line has it."""
     regular_price = hidden(columns.Decimal())
     """The product's regular price when it was ordered, if `unit_price` is its sale price. Older lines have none."""
-    reduced_label = shown(columns.Text(), "The code of the reduced label on its units", example="RL261122481516")
+    reduced_label = shown(columns.Text(), "The code of the reduced label on its units", example="R261122481516")
     stock_version = hidden(columns.BigInt())
     """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
     points_follow_kept = hidden(columns.Boolean())

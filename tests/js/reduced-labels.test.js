@@ -7,7 +7,7 @@ import { saleRequestsOf } from "../../store_manager/web/static/till/offline/slip
 const NOW = new Date("2026-03-01T03:00:00Z");
 const MILK = { product_id: "milk", sku: "MILK", name: "Milk", price: "10.37" };
 const BRIE = { product_id: "brie", sku: "BRIE", name: "Brie", price: "10.37", unit: "g", price_per: 1000 };
-const LABEL = { code: "RL260301000001", price: "4.00" };
+const LABEL = { code: "R260301000001", price: "4.00" };
 const NAMES = { categories: [], families: [], brands: [], tags: [], parts: [], steps: [], locations: [] };
 const HALF = { ...NAMES, promotion_id: "half", name: "Half", kind: "each", percent: "50", products: ["milk"] };
 const SHOP = {
@@ -52,5 +52,5 @@ test("a catalogue that does not know a label takes its code for nothing else", (
   const catalogue = new Catalogue(undefined, undefined, undefined, known);
   catalogue.update([MILK]);
   assert.deepEqual(catalogue.identify(LABEL.code, 2).label, LABEL);
-  assert.equal(catalogue.identify("RL260301000002", 2), undefined);
+  assert.equal(catalogue.identify("R260301000002", 2), undefined);
 });

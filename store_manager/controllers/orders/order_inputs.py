@@ -115,7 +115,7 @@ SALE_ITEM = Input(
             description="The code from `POST /reduced-labels` on these units. They cost its price, and get no "
             "promotion or group price. List the product's other units as another item",
             limits={"minLength": 1, "maxLength": 64, **RARELY_SET},
-            example="RL261122481516",
+            example="R261122481516",
         ),
     },
     example=ITEM_EXAMPLE,

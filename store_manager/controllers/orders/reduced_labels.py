@@ -45,7 +45,7 @@ LABEL_NEW = Input(
     },
 )
 QUERY = Query("ReducedLabelQuery", LOCATION)
-CODE = {"code": {"description": "The label's code", "in": "path", "type": "string", "x-example": "RL261122481516"}}
+CODE = {"code": {"description": "The label's code", "in": "path", "type": "string", "x-example": "R261122481516"}}
 
 
 @ns.route("")

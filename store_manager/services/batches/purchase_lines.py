@@ -53,6 +53,7 @@ from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.purchasing.steps import Item, count_line_units, plan_outflow
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import locations
+from store_manager.services.stock import expiry_dates
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
@@ -454,6 +455,8 @@ def _plan_arrival(line: Line, orders: Mapping[str, Consignment]) -> None:
     items = purchase_items.list_items(line)
     if others := [item.product.sku for item in items if item.product_id not in order.lines]:
         raise Conflict(f"The order {order.number} does not have {', '.join(others)}. Book that as a plain delivery.")
+    for item in items:  # the preview then shows a mistyped year
+        expiry_dates.date_units(item.expires_on, item.quantity)
     units = _require_expected(order, _list_delivered(items), allow_more=given.allow_more)
     is_complete = all(ordered.outstanding.units <= units[product_id] for product_id, ordered in order.lines.items())
     arrived = _count_arrived(order).total()
@@ -466,7 +469,9 @@ def _plan_arrival(line: Line, orders: Mapping[str, Consignment]) -> None:
 
 
 def _list_delivered(items: Sequence[GivenItem]) -> list[Item]:
-    return [Item(item.product_id, item.quantity, unit_cost=item.unit_cost) for item in items]
+    return [
+        Item(item.product_id, item.quantity, unit_cost=item.unit_cost, expires_on=item.expires_on) for item in items
+    ]
 
 
 def _require_expected(order: Consignment, items: list[Item], *, allow_more: bool) -> Counter[UUID]:

@@ -43,8 +43,8 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order, OrderRow
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-_CODE = re.compile(r"RL[0-9]{12}")
-"""The last day as YYMMDD, and six more digits. No till of an earlier version takes that for a code of its own."""
+_CODE = re.compile(r"R[0-9]{12}")
+"""The last day as YYMMDD, and six more digits. That just fits a label as bars, and older tills reject it as unknown."""
 _NUMBERS = 10**6
 
 MAX_DAYS = 366
@@ -79,7 +79,7 @@ def today_at(location: str, timezone: tzinfo, at: datetime | None = None) -> dat
 
 
 def _prefix_of(last_day: date) -> str:
-    return f"RL{last_day:%y%m%d}"
+    return f"R{last_day:%y%m%d}"
 
 
 # Making and reading labels

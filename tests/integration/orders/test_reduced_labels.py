@@ -102,7 +102,7 @@ def test_a_label_that_is_not_valid_is_refused_online_and_flagged_offline(api, re
         assert reason in api.sell(item, status=400, **body)["errors"][0]["message"]
         assert ("LABEL_INVALID", None, item["reduced_label"]) in flags_of(api.sell(item, **offline(), **body))
 
-    require_invalid(labelled(label, reduced_label="RL000000000000"), "is no label")
+    require_invalid(labelled(label, reduced_label="R000000000000"), "is no label")
     require_invalid(labelled(label, reduced_label=other["code"]), "is no label")
     require_invalid(labelled(label), "is no label", location="north")
     require_invalid(labelled(withdrawn), "withdrawn")

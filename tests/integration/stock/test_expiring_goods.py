@@ -125,15 +125,11 @@ def test_the_list_has_pages(api, day):
     ],
 )
 def test_a_file_has_dates_as_people_type_them_and_none_is_guessed(api, header, cell, query, expected):
-    file = f"Code,Received,{header}\n{shops.new_product(0).sku},6,{cell}\n"
+    file = f"SKU,Received,{header}\n{shops.new_product(0).sku},6,{cell}\n"
     response = api.app.test_client().post(f"/spreadsheets?reference=Note{query}", data=file, content_type="text/csv")
     assert response.status_code == 200, response.text
-    [line] = response.json["lines"]
-    if expected[0].isdigit():
-        assert line["values"]["expires_on"] == expected
-    else:
-        assert line["refused"]
-        assert expected in response.text
+    days = [line["values"]["expires_on"] for line in response.json["lines"]]
+    assert days + [cell["reason"] for cell in response.json["wrong"]] == [expected]
 
 
 def test_a_mistyped_year_and_a_date_on_leaving_goods_refuse_their_lines(api, day):

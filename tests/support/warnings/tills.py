@@ -157,9 +157,9 @@ def records_that_meet_a_store_which_has_gone_on(settings, database):
     yield from upload(office, till.records[-1:])
 
 
-@produces("flag LABEL_INVALID: actual RL000000000000, expected None", "flag LABEL_OVERUSED: actual 2, expected 1")
+@produces("flag LABEL_INVALID: actual R000000000000, expected None", "flag LABEL_OVERUSED: actual 2, expected 1")
 def reduced_labels_beyond_their_terms(settings, database):
     api = TillClient(create_app(settings, database))
     code = api.post("/reduced-labels", {"product_id": api.product_id, "price": "1.00", "quantity": 1})["code"]
-    yield from sell_offline(api, items=[api.items()[0] | {"reduced_label": "RL000000000000"}])
+    yield from sell_offline(api, items=[api.items()[0] | {"reduced_label": "R000000000000"}])
     yield from list_flags(api.sell(api.items(2)[0] | {"reduced_label": code}))

@@ -127,7 +127,7 @@ export const isOrderNumber = (text) => /^([0-9A-Z]{4}-[0-9A-Z]{4}|(?=.*\d)(?=.*[
 export const identityOfOrderNumber = (number) => number.replace("-", "").toUpperCase();
 
 /** Tell whether a text has the form of a reduced label's code. @param {string} text */
-export const isLabelCode = (text) => /^RL\d{12}$/i.test(cleanBarcode(text));
+export const isLabelCode = (text) => /^R\d{12}$/i.test(cleanBarcode(text));
 
 /** A word of nine letters that begins with Q is no number. @param {string} text */
 export const isQuoteNumber = (text) => /^(?=.*[\d-])Q[ -]?[0-9A-Z]{4}[ -]?[0-9A-Z]{4}$/i.test(text.trim());
