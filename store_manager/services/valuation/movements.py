@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from functools import lru_cache
+from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from store_manager.dao import consignments as consignment_rows
@@ -109,6 +110,20 @@ class Documents:
         self._routes: dict[UUID, ConsignmentRow | None] = {}
         self.find_consignment = lru_cache(PAGES_KEPT)(consignment_rows.find)
         self.find_order = lru_cache(PAGES_KEPT)(order_rows.find)
+        self._group_rows = lru_cache(PAGES_KEPT)(self._read_rows_by_product)
+
+    def _read_rows_by_product(self, consignment_id: UUID) -> dict[UUID | None, list[ConsignmentRow]]:
+        consignment = self.find_consignment(consignment_id)
+        rows: dict[UUID | None, list[ConsignmentRow]] = {}
+        for row in consignment.rows if consignment else ():
+            rows.setdefault(row.product_id, []).append(row)
+        return rows
+
+    def find_part(self, consignment_id: UUID, product_id: UUID) -> Consignment | None:
+        """Return a consignment without the rows of its other products, or None."""
+        rows = self._group_rows(consignment_id)
+        own = sorted([*rows.get(None, ()), *rows.get(product_id, ())], key=attrgetter("step", "line"))
+        return Consignment(tuple(own)) if own else None
 
     def read_routes(self, consignment_ids: Iterable[UUID]) -> None:
         """Read together the routes that `find_route` will be asked for."""
@@ -247,16 +262,14 @@ class Reader:
 
     def _find_step(self, movement: Movement) -> tuple[Consignment | None, ConsignmentRow | None]:
         """Return the order up to the step that made a movement, and the step's item as settling records it."""
-        order = self._documents.find_consignment(movement.consignment_id)
+        order = self._documents.find_part(movement.consignment_id, self._product_id)
         id_of = consignment_moves.sending_id_of if movement.reason == Action.SEND else flows.arrival_id_of
         for item in (item for step in order.steps for item in step.items) if order else ():
-            is_own = item.product_id == self._product_id
-            if order and is_own and id_of(item.consignment_id, item.product_id, item.step) == movement.operation_id:
+            if order and id_of(item.consignment_id, item.product_id, item.step) == movement.operation_id:
                 if item.requested:
                     is_whole = item.requested == -movement.delta
                     item = item.replace(quantity=-movement.delta, value=item.value if is_whole else None)  # noqa: PLW2901
-                own_rows = (row for row in order.with_rows([item]).rows if row.product_id in (None, self._product_id))
-                return Consignment(tuple(own_rows)).until(item.step), item
+                return order.with_rows([item]).until(item.step), item
         return None, None
 
     def _list_reversed(self, order: Consignment) -> list[Move]:

@@ -21,7 +21,7 @@ HALF_STATES = (
     HalfState(
         "The record of a batch says `unknown` for lines that are done",
         "batch_|take_back_batch|undo_action",
-        r"/batches/\S+ \.lines\.",
+        r"/(batches|actions)/\S+ \.lines\.|/actions \.actions\.undone=",
         ("ANSWER",),
     ),
     HalfState(

@@ -56,7 +56,10 @@ def assert_no_breach(trials):
 def _answer_of(response):
     if response.status_code >= 400:
         return response.json["code"]
-    is_open = response.status_code == 207 and any("unknown" in one.values() for one in response.json["lines"])
+    if response.status_code != 207:
+        return SUCCESS
+    has_batches_left = response.json.get("left")  # an undo that has run out of time
+    is_open = has_batches_left or any("unknown" in one.values() for one in response.json["lines"])
     return UNKNOWN if is_open else SUCCESS
 
 
