@@ -49,7 +49,7 @@ def test_goods_come_and_go_back_and_their_bill_is_matched_and_paid(page, site, t
     page.click("Save")
     page.see("Credit note C-1", "$5.00 expected")
 
-    page.click(name)
+    page.open(f"/office#/suppliers/{supplier_id}")
     page.click("Enter a bill")
     page.fill("Number", "F-1041")
     page.fill("Date", str(today - timedelta(20)))
@@ -62,7 +62,7 @@ def test_goods_come_and_go_back_and_their_bill_is_matched_and_paid(page, site, t
     page.click("Save")
     page.see("Bill F-1041", "Overdue", "the bill is $5.00 more")
     page.check("bill")
-    page.click(name)
+    page.open(f"/office#/suppliers/{supplier_id}")
     page.see("$65.50", "$80.50 overdue", "Credit expected", tea["name"], "Billed")
     page.check("supplier")
     page.resize(390)
