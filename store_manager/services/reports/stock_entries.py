@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import valuations as valuation_rows
-from store_manager.models.consignments import StepAction
+from store_manager.models.consignments import PURCHASE_ORDER, SUPPLIER_RETURN, TRANSFER, StepAction
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
 from store_manager.services.reports.roll_forward import AMOUNTS
@@ -66,6 +66,7 @@ class Line:
     transfer_id: UUID | None = None
     purchase_order_id: UUID | None = None
     booked_at: datetime | None = None
+    supplier_return_id: UUID | None = None
 
     @property
     def unknown_units(self) -> int:
@@ -134,7 +135,8 @@ class _Moves:
 
     def _list_read_with(self, basis: Basis, history: History, version: int) -> Iterator[Line]:
         """Yield the lines of the days that have these settings, from a version back."""
-        reader = Reader(history, basis, Documents(), self._read_state(basis, history, version))
+        documents = Documents()
+        reader = Reader(history, basis, documents, self._read_state(basis, history, version))
         newest_first = history.walk_back(version)
         for movement in takewhile(lambda one: self._since - one.created_at < clocks.USUAL_SKEW, newest_first):
             for move in reader.list_moves(movement):
@@ -142,7 +144,7 @@ class _Moves:
                 if known and known.basis == basis and self._is_included(move, movement.sequence):
                     is_surplus = move.figure in RECOUNTS and move.units > 0 and move.day in self._days_with_surplus
                     shown = move._replace(figure=Figure.SURPLUSES) if is_surplus else move
-                    yield _describe(movement, shown, self._value(move), self._accounts)
+                    yield _describe(movement, shown, self._value(move), self._accounts, documents)
 
     def list_ended_in_transit(self) -> Iterator[Line]:
         """Yield what the stock's transfers have delivered elsewhere or lost. The stock has no movement for that."""
@@ -179,9 +181,10 @@ class _Moves:
         return shown_values.value_move(move, costs, self._basis)
 
 
-def _describe(movement: Movement, move: Move, value: Decimal | None, accounts: Accounts) -> Line:
+def _describe(movement: Movement, move: Move, value: Decimal | None, accounts: Accounts, documents: Documents) -> Line:
     at = movement.dated_at if accounts.basis.day_of(movement.dated_at) == move.day else _start_of(move.day, accounts)
-    is_transfer = move.figure is Figure.TRANSFERS
+    route = documents.find_route(movement.consignment_id) if movement.consignment_id else None
+    ids = {route.kind: route.consignment_id} if route else {}
     return Line(
         at,
         AMOUNTS[move.figure],
@@ -192,8 +195,9 @@ def _describe(movement: Movement, move: Move, value: Decimal | None, accounts: A
         made_by=movement.created_by,
         note=movement.note,
         order_id=movement.order_id,
-        transfer_id=movement.consignment_id if is_transfer else None,
-        purchase_order_id=None if is_transfer else movement.consignment_id,
+        transfer_id=ids.get(TRANSFER),
+        purchase_order_id=ids.get(PURCHASE_ORDER),
+        supplier_return_id=ids.get(SUPPLIER_RETURN),
         booked_at=movement.created_at if movement.created_at > at else None,
     )
 

@@ -98,7 +98,7 @@ export class Tally {
       const pending = earlier ?? { key: newKey(), ids: waiting.slice(0, MAX_BATCH_LINES), actionId };
       if (pending.ids.length === 0) {
         const kept = Object.entries(this.draft.extras).filter(([name]) =>
-          lines.some((line) => name.endsWith(line.product.product_id)),
+          lines.some((line) => name === "supplier" || name.endsWith(line.product.product_id)),
         );
         this.#store({ reference: lines.length ? reference : "", extras: Object.fromEntries(kept) });
         return;

@@ -192,10 +192,11 @@ function nameLine(movement) {
 }
 
 /** @param {Schema<"RollForwardMovement">} movement */
-const addressOf = ({ order_id, transfer_id, purchase_order_id }) =>
+const addressOf = ({ order_id, transfer_id, purchase_order_id, supplier_return_id }) =>
   (order_id && href("sales", order_id)) ||
   (transfer_id && href("transfers", transfer_id)) ||
   (purchase_order_id && href("purchases", purchase_order_id)) ||
+  (supplier_return_id && href("suppliers", "returns", supplier_return_id)) ||
   undefined;
 
 /** The stock has the days of the main location. @param {string} moment */

@@ -45,7 +45,7 @@ export const nameDocument = ({ document, note }) =>
 const PAGES = /** @type {const} */ ({
   TRANSFER: { view: "transfers", needs: "get_transfer" },
   PURCHASE_ORDER: { view: "purchases", needs: "get_purchase_order" },
-  SUPPLIER_RETURN: { view: "supplier-returns", needs: "get_supplier_return" },
+  SUPPLIER_RETURN: { view: "suppliers/returns", needs: "get_supplier_return" },
   STOCKTAKE: { view: "stocktake", needs: "get_stocktake" },
 });
 
@@ -56,5 +56,5 @@ export function linkOfMovement({ order_id, document }) {
   }
   const { view, needs } = PAGES[document.kind];
   const isAtOwnLocation = [document.from, document.to].some((code) => code && worksAt(code));
-  return may(needs) && isAtOwnLocation && href(view, document.id);
+  return may(needs) && isAtOwnLocation && href(...view.split("/"), document.id);
 }

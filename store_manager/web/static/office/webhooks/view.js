@@ -19,7 +19,15 @@ const t = texts("webhooks");
 const ui = texts("ui");
 
 const MARKS = { ACTIVE: "good", FAILING: "bad", PAUSED: "warn", PAUSED_BY_RESTORE: "warn" };
-const KINDS = /** @type {const} */ (["PRODUCT", "STOCK", "ORDER", "CUSTOMER", "TRANSFER", "PURCHASE_ORDER"]);
+const KINDS = /** @type {const} */ ([
+  "PRODUCT",
+  "STOCK",
+  "ORDER",
+  "CUSTOMER",
+  "TRANSFER",
+  "PURCHASE_ORDER",
+  "SUPPLIER_RETURN",
+]);
 
 /** The messages of the server, each with the name of its sentence. @type {[RegExp, string][]} */
 const FAILURES = [
