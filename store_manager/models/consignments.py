@@ -146,6 +146,7 @@ class ConsignmentRow(VersionedModel):
     damaged = shown(columns.BigInt(), "Further units that came damaged, and are in no stock; null if none", example=1)
     expiries: columns.List[tuple[date | None, int]] = hidden(Expiries())
     """The days of the units that arrive, or that a transfer sends."""
+    already_counted = shown(columns.BigInt(), "How many of the units a count had already added; null if none")
     unit_cost = hidden(UnitCost())
     freight = shown(Cost(), "Its share of the freight", example="1.20")
     value = shown(Cost(), "What the units are worth, with freight; null if unknown", example="50.04")

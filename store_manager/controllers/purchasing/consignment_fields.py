@@ -33,6 +33,14 @@ PRODUCT = {
         example="kg",
     ),
 }
+ALREADY_COUNTED = {
+    "already_counted": WholeField(
+        description="How many of these units a count has already added, so that they don't come twice. Needed, also "
+        "as 0, if a count since the dispatch found a surplus",
+        limits={"minimum": 0, "maximum": MAX_QUANTITY},
+        example=0,
+    )
+}
 NOTE = {"note": TextField(description="Any text", limits={"maxLength": 500}, nullable=True, example="Back door")}
 DRAFT_FIELDS = {**NOTE, "expected_on": DayField(description="The day on which the goods should arrive", nullable=True)}
 CLOSING = Input("ConsignmentClosing", NOTE)
@@ -70,7 +78,10 @@ def read_details(body: dict[str, Any]) -> DraftDetails:
 def _in_base_unit(item: dict[str, Any]) -> dict[str, Any]:
     if item.get("unit") not in THOUSANDS:
         return item
-    counts = {name: item[name] * 1000 for name in item.keys() & {"quantity", "pack_size", "free", "damaged"}}
+    counts = {
+        name: item[name] * 1000
+        for name in item.keys() & {"quantity", "pack_size", "free", "damaged", "already_counted"}
+    }
     if counts.get("pack_size", 0) > MAX_QUANTITY:
         raise field_error("items", f"must have packs of at most {MAX_QUANTITY} units")
     return item | counts | {"unit": THOUSANDS[item["unit"]]}

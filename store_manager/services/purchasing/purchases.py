@@ -22,7 +22,7 @@ from store_manager.models.consignments import (
 )
 from store_manager.models.expiries import DatedUnits
 from store_manager.services.catalogue import suppliers
-from store_manager.services.purchasing import steps
+from store_manager.services.purchasing import counted_arrivals, steps
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.shop import locations
@@ -183,7 +183,7 @@ def receive(
             raise field_error("freight", "needs goods that reach the stock")
         arrived = value_arrival(_count_goods(order, items, lines, units), freight or money.ZERO, order.head.currency)
         arrived = [_with_waiting_freight(order, one) for one in arrived]
-        return Plan(
+        arrival = Plan(
             StepAction.ARRIVAL,
             ConsignmentStatus.CLOSED if steps.completes(order, units) else ConsignmentStatus.SENT,
             location,
@@ -191,6 +191,7 @@ def receive(
             note,
             freight,
         )
+        return counted_arrivals.apply(order, items, arrival)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 

@@ -104,6 +104,7 @@ def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_mo
         row.location,
         action=action,
         adjustments=adjustments,
+        already_counted={item.product_id: item.already_counted or 0 for item in step.moving},
         dated={item.product_id: read_expiries(item.expiries) or None for item in step.moving},
         made_by=row.made_by,
         since=row.made_at,

@@ -77,7 +77,7 @@ class DraftDetails(TypedDict, total=False):
 
 
 class Item(NamedTuple):
-    """Units of a product in a request. Only a purchase order takes more than the quantity.
+    """Units of a product in a request. Only an arrival has `already_counted`, and only a purchase order the rest.
 
     The units are a `quantity`, or a number of `packs`. `free` and `damaged` units come in addition to these.
     """
@@ -90,6 +90,7 @@ class Item(NamedTuple):
     unit: str | None = None
     free: int = 0
     damaged: int = 0
+    already_counted: int | None = None
     expires_on: date | None = None
 
 

@@ -13,7 +13,7 @@ from store_manager.models.consignments import (
     StepAction,
 )
 from store_manager.models.valuations import source_of_transfer
-from store_manager.services.purchasing import dated_goods, steps
+from store_manager.services.purchasing import counted_arrivals, dated_goods, steps
 from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
@@ -122,9 +122,8 @@ def receive(
         arrived = [ConsignmentRow(product_id=one, quantity=units[one], value=values[one]) for one in units]
         arrived = dated_goods.date_arriving(arrived, transfer)
         status = ConsignmentStatus.CLOSED if steps.completes(transfer, units) else ConsignmentStatus.SENT
-        return Plan(
-            StepAction.RECALL if arrives_at == head.source else StepAction.ARRIVAL, status, arrives_at, arrived, note
-        )
+        action = StepAction.RECALL if arrives_at == head.source else StepAction.ARRIVAL
+        return counted_arrivals.apply(transfer, items, Plan(action, status, arrives_at, arrived, note))
 
     return TRANSFERS.advance(transfer_id, version, key, plan)
 

@@ -1,0 +1,92 @@
+"""Keeps goods from being added twice, if somebody counted them before their arrival was booked.
+
+For example, a branch has 1 unit, and 5 come. Staff count 6, and then book the arrival. Only they know whether the count
+included the 5. So the arrival is refused until it says how many of its units were `already_counted`. These units arrive
+at their cost, and leave again as a correction of that count.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import stocks as stock_rows
+from store_manager.errors import ArrivalMayBeCounted, field_error
+from store_manager.models.stocks import Action, MovementReason
+from store_manager.services.stock import balances, later_movements
+from store_manager.services.stock.flows import sold_ahead_of
+from store_manager.services.system import upgrades
+from store_manager.utils import parallel
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from datetime import datetime
+
+    from store_manager.models.consignments import Consignment
+    from store_manager.models.stocks import Stock
+    from store_manager.services.purchasing.steps import Item, Plan
+
+
+class Surplus(NamedTuple):
+    """The units that counts have added, and that no arrival has explained yet. The time is that of the last count."""
+
+    product_id: UUID
+    quantity: int
+    counted_at: datetime
+
+
+def apply(consignment: Consignment, items: Sequence[Item], plan: Plan) -> Plan:
+    """Return the plan of an arrival with the units that were already counted.
+
+    Raises `ArrivalMayBeCounted` if an item must say that and does not, and `RequestInvalid` if it can't be true.
+    """
+    said = Counter[UUID]()
+    for item in items:
+        if item.already_counted is not None:
+            said[item.product_id] += item.already_counted
+    if said.total():
+        upgrades.require_finished("An arrival that was already counted")
+    if not upgrades.is_finished():
+        return plan
+    arriving = {row.product_id: row.quantity for row in plan.items if row.quantity}
+    in_question = (key for key in arriving if said.get(key) != 0)
+    surpluses = _find_surpluses(in_question, str(plan.location), consignment.steps[0].row.made_at)
+    for number, item in enumerate(items):
+        param = f"items[{number}].already_counted"
+        if said[item.product_id] > arriving.get(item.product_id, 0):
+            raise field_error(param, "must not be more than the units that arrive")
+        if item.already_counted and item.product_id not in surpluses:
+            raise field_error(param, "must be 0: no count since the dispatch has found a surplus of this product")
+    if unanswered := [surplus for key, surplus in surpluses.items() if key not in said]:
+        message = (
+            "A count since the dispatch found a surplus. Say whether it included these goods; nothing has arrived."
+        )
+        raise ArrivalMayBeCounted(message, surpluses=list(map(_describe, unanswered)))
+    return replace(plan, items=[row.replace(already_counted=said[row.product_id] or None) for row in plan.items])
+
+
+def _describe(surplus: Surplus) -> dict[str, object]:
+    counted_at = listing_rows.time_of(surplus.counted_at)
+    return {"product_id": str(surplus.product_id), "quantity": surplus.quantity, "counted_at": counted_at}
+
+
+def _find_surpluses(product_ids: Iterable[UUID], location: str, since: datetime) -> dict[UUID, Surplus]:
+    """Return the surpluses that were counted after a time. Only a stock that has moved since then costs statements."""
+    stocks = balances.find_many(product_ids, location).values()
+    moved = [stock for stock in stocks if stock.counted and stock.updated_at > since]
+    found = (surplus for _, surplus in parallel.read_each(lambda stock: _find_surplus(stock, since), moved))
+    return {surplus.product_id: surplus for surplus in found if surplus}
+
+
+def _find_surplus(stock: Stock, since: datetime) -> Surplus | None:
+    last_count = stock_rows.list_movements(stock, before=stock.counted + 1, limit=1)
+    if last_count and last_count[0].created_at <= since:
+        return None
+    _, later = later_movements.read(stock.place, since)
+    counts = [movement for movement in later if movement.reason == Action.COUNT and movement.dated_at > since]
+    explained = [movement for movement in later if movement.reason == MovementReason.ALREADY_COUNTED]
+    units = sum(movement.delta - sold_ahead_of(movement) for movement in (*counts, *explained))
+    return Surplus(stock.place.product_id, units, max(count.dated_at for count in counts)) if units > 0 else None
