@@ -451,6 +451,9 @@ class StoreMachine(RuleBasedStateMachine):
         ordered = list(self.model.documents[number].ordered)
         return {"items": self.some_goods(self.pick(ordered, ordered[-1:]), 1, 2, 3)}
 
+    def some_arriving(self, number):
+        return {"items": [item | {"already_counted": 0} for item in self.some_of_document(number)["items"]]}
+
     def some_payout(self):
         return self.some_till() | ({"method": "STORE_CREDIT"} if self.one_in(3) else {})
 
@@ -618,12 +621,12 @@ class StoreMachine(RuleBasedStateMachine):
     @document_action(3, is_on_the_way(Transfer))
     def receive_a_transfer(self, number):
         recall = {"location": self.model.documents[number].source} if self.one_in(4) else {}
-        self.make_step(number, "arrivals", self.some_of_document(number) | recall, "receive")
+        self.make_step(number, "arrivals", self.some_arriving(number) | recall, "receive")
 
     @document_action(3, is_on_the_way(Purchase))
     def receive_a_purchase(self, number):
         more = self.pick({}, {"freight": "1.01"}, {"freight": "0.00"}, {"freight": "0.07", "allow_more": True})
-        self.make_step(number, "arrivals", self.some_of_document(number) | more, "receive")
+        self.make_step(number, "arrivals", self.some_arriving(number) | more, "receive")
 
     @document_action(2, has_arrived_from_supplier)
     def return_to_the_supplier(self, number):

@@ -420,7 +420,7 @@ class Staff:
             dispatch = self.tell(Kind.DISPATCH, -units)
 
             def receive():
-                self.post(f"{path}/arrivals", items=items)
+                self.post(f"{path}/arrivals", items=[item | {"already_counted": 0} for item in items])
                 self.tell(Kind.ARRIVAL, units, cause=dispatch)
 
             source.units, other.units = source.units - units, other.units + units
