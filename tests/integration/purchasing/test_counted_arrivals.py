@@ -1,0 +1,65 @@
+"""Goods that were counted before their arrival was booked are added once."""
+
+from datetime import timedelta
+
+import pytest
+
+from tests.support.shop.purchasing import held, item, new_goods, new_supplier, purchase, transfer
+from tests.support.shop.sale_items import pick
+from tests.support.shop.stock_api import Stockroom
+
+pytestmark = pytest.mark.usefixtures("chain", "after_set_up")
+
+
+def count(api, product, quantity, location="north"):
+    lines = [item(product, quantity, location=location)]
+    return api.call("POST", "/batches/counts", lines=lines, status=207)
+
+
+def list_documents(api, product, location):
+    movements = api.get(f"/stocks/{product}/movements?location={location}")["movements"]
+    names = "kind number from to supplier_name is_correction"
+    return [(one["reason"], *pick(one["document"], names)) for one in movements if "document" in one]
+
+
+def test_the_arrival_of_a_transfer_asks_whether_a_count_has_included_it(api):
+    counted, other = new_goods(20, "2.00"), new_goods(20, "2.00")
+    count(api, counted, 1)
+    moving = transfer(api, item(counted, 8), item(other, 5)).sent()
+    batch = count(api, counted, 6)
+    count(api, other, 1)
+
+    refusal = moving.post("arrivals", item(counted, 5), item(other, 5), status=409)
+    assert refusal["code"] == "ARRIVAL_MAY_BE_COUNTED"
+    assert {one["product_id"]: one["quantity"] for one in refusal["surpluses"]} == {counted: 5, other: 1}
+    moving.post("arrivals", item(counted, 5, already_counted=6), status=400)
+    moving.post("arrivals", item(counted, 5, already_counted=5), item(other, 5, already_counted=0))
+    assert [held(product, "north") for product in (counted, other)] == [(6, "12.00"), (6, "12.00")]
+
+    moving.post("arrivals", item(counted, 3, already_counted=3), status=400)  # the surplus is explained
+    moving.post("arrivals", item(counted, 3))
+    [line] = api.call("DELETE", f"/batches/{batch['batch_id']}", status=207)["lines"]
+    assert (line["taken_back"], held(counted, "north")[0]) == ("refused", 9)
+    assert moving.audit(timedelta(0)) == []
+    assert list_documents(api, counted, "main") == [
+        ("SENT", "TRANSFER", moving.draft["number"], "main", "north", None, False)
+    ]
+
+
+def test_a_counted_purchase_is_a_purchase_and_no_surplus_even_if_its_goods_are_sold(app, api, travel, today):
+    tea = new_goods(1, "2.00")
+    travel.by(days=1)
+    order = purchase(api, item(tea, 5, unit_cost="2.00"), supplier_id=new_supplier(api, name="Counted Ltd")).sent()
+    count(api, tea, 6, "main")
+    api.sell(item(tea, 7), allow_short=True)
+    travel.by(days=1)
+    order.post("arrivals", item(tea, 8), allow_more=True, status=409)
+    order.post("arrivals", item(tea, 8, already_counted=5), allow_more=True)
+
+    assert pick(api.get(f"/stocks/{tea}"), "quantity sold_ahead") == (2, 0)
+    figures = Stockroom(app).roll_forward(tea, f"from={today + timedelta(days=1)}&to={today + timedelta(days=2)}")
+    assert figures == {"opening": "2.00", "purchases": "16.00", "cost_of_sales": "-14.00", "closing": "4.00"}
+    assert order.audit(timedelta(0)) == []
+    assert list_documents(api, tea, "main") == [
+        ("ARRIVED", "PURCHASE_ORDER", order.draft["number"], None, "main", "Counted Ltd", False)
+    ]
