@@ -32,6 +32,8 @@ PUBLIC_FIELDS = frozenset(
     (
         *("Product.scale_code", "CompactProduct.scale_code"),  # printed on labels
         *("Product.options", "CompactProduct.options"),  # size, colour and so on
+        *("ShelfItem.options", "StocktakeDifference.options", "UncountedStock.options"),
+        "StocktakeDifference.problem",  # why a count was refused
         *("OrderTax.code", "OrderTaxAmount.code", "ReceiptTax.code", "TaxSum.code"),  # name a tax
         "OrderPromotion.code",  # printed on the receipt
         "OrderEntry.new_card_code",  # null in every GET

@@ -19,6 +19,17 @@ REFUSALS = {
         "POST /transfers/{id}/arrivals": ONE_UNIT,
         "POST /transfers/{id}/closing": {},
     },
+    (404, "STOCKTAKE_NOT_FOUND"): {
+        "GET /stocktakes/{id}": None,
+        "DELETE /stocktakes/{id}": None,
+        "GET /stocktakes/{id}/shelves": None,
+        "POST /stocktakes/{id}/shelves": ONE_UNIT,
+        "GET /stocktakes/{id}/shelves/{id}": None,
+        "PUT /stocktakes/{id}/shelves/{id}": ONE_UNIT,
+        "GET /stocktakes/{id}/differences": None,
+        "GET /stocktakes/{id}/uncounted": None,
+        "POST /stocktakes/{id}/booking": {},
+    },
     (404, "SHIFT_NOT_FOUND"): {
         "GET /tills/nowhere/shifts": None,
         "GET /tills/nowhere/printers": None,

@@ -6,7 +6,16 @@ import pytest
 
 from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import files, restoring, tables
-from store_manager.models import ClosedMoney, ClosedStock, MonthClosing
+from store_manager.models import (
+    ClosedMoney,
+    ClosedStock,
+    MonthClosing,
+    Shelf,
+    ShelfCount,
+    Stocktake,
+    StocktakeListing,
+    StocktakeListingDirectory,
+)
 from store_manager.schema.packaged import PACKAGED, RETIRED_TABLES
 from store_manager.services.system import backup_records, upgrades
 from tests.support import unfinished_shop
@@ -18,6 +27,7 @@ _LINES = Path(__file__).with_name("schema_of_1_5.txt").read_text().splitlines()[
 SCHEMA_BEFORE = {name: set(columns) for name, *columns in map(str.split, _LINES)}
 
 WAITING = {
+    "consignments": {"already_counted"},
     "access_keys": {"lineage"},
     "staff": {"lineage"},
     "stocks": {"amount", "cost_named"},
@@ -44,6 +54,8 @@ WAITING = {
     "type:invoice_line": {"destination"},
     "type:destination": {"name", "street", "postcode", "city", "province", "country", "printed"},
     **{model.__table_name__: set(model.columns_except()) for model in (MonthClosing, ClosedStock, ClosedMoney)},
+    "stocktakes": {name for model in (Stocktake, Shelf, ShelfCount) for name in model.columns_except()},
+    **{model.__table_name__: set(model.columns_except()) for model in (StocktakeListing, StocktakeListingDirectory)},
 }
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""
 

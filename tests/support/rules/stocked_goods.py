@@ -10,6 +10,7 @@ from uuid import uuid4
 from tests.support.effect_operations import OPERATIONS
 from tests.support.rules import Example, Rule, read_refusal
 from tests.support.shop.purchasing import held, item, new_goods, new_supplier, purchase, transfer
+from tests.support.shop.stocktakes import Stocktake
 
 WEIGHED = {"unit": "g"}
 PLENTY = 9000
@@ -143,6 +144,26 @@ def count_by_path(goods):
 @adapter("batch_counts")
 def count_in_a_batch(goods):
     return goods.count("POST", "/batches/counts", {"lines": [goods.item]})
+
+
+def count_on_a_shelf(goods, method, url):
+    shelf, problem = goods.send(method, url, {"items": [goods.item]})
+    if problem:
+        return read_refusal(problem)
+    [counted] = goods.api.get(f"/stocktakes/{shelf['stocktake_id']}/shelves/{shelf['shelf_id']}")["items"]
+    return {"units": counted["quantity"]}
+
+
+@adapter("add_shelf")
+def count_in_a_stocktake(goods):
+    return count_on_a_shelf(goods, "POST", f"{Stocktake(goods.api).url}/shelves")
+
+
+@adapter("correct_shelf")
+def correct_a_shelf(goods):
+    stocktake = Stocktake(goods.api)
+    shelf = stocktake.count(item(new_goods(), 1))
+    return count_on_a_shelf(goods, "PUT", f"{stocktake.url}/shelves/{shelf['shelf_id']}")
 
 
 @adapter("batch_products")

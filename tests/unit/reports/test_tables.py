@@ -151,6 +151,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/supplier-matches",
         "/tills/{till}/printers",
         "/transfers",
+        "/stocktakes",
+        *(f"/stocktakes/{{stocktake_id}}/{part}" for part in ("shelves", "differences", "uncounted")),
         "/purchase-orders",
         "/stocks/{product_id}/locations",
         "/mails",
