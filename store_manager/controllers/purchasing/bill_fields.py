@@ -79,7 +79,7 @@ DETAILED_DELIVERY = Representation(
 DETAILED_DELIVERIES = page_of("DetailedDeliveryPage", "deliveries", DETAILED_DELIVERY, lines="items")
 
 
-def _bill_fields(under: str | None = None) -> Fields:
+def _bill_fields(under: str = "") -> Fields:
     def at(name: str) -> str:
         return f"{under}.{name}" if under else name
 
