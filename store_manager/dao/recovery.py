@@ -12,6 +12,9 @@ from store_manager.models.orders import RecoveryCheckpoint
 PENDING = "pending"
 """The purpose of the checkpoints before which no order is PENDING."""
 
+WATERMARK = "events"
+"""The purpose of the checkpoint up to which no call can change anything more."""
+
 _FIND = prepare(RecoveryCheckpoint.objects.filter(purpose=param(), shard=param()))
 _FIND_ALL = prepare(RecoveryCheckpoint.objects.filter(purpose=param(), shard__in=param("shards")).only(["position"]))
 _FIND_MANY = prepare(RecoveryCheckpoint.objects.filter(purpose__in=param("purposes"), shard__in=param("shards")))

@@ -66,19 +66,6 @@ class Page(NamedTuple):
     has_more: bool
 
 
-class ChangedProducts(NamedTuple):
-    """How many changes there were, the products whose stocks orders have changed, and those of other changes."""
-
-    count_of_changes: int
-    by_orders: set[UUID]
-    otherwise: set[UUID]
-
-    @property
-    def all(self) -> set[UUID]:
-        """The products that have changed, or whose stocks have."""
-        return self.by_orders | self.otherwise
-
-
 def read(cursor: str | None, limit: int = MAX_INTENTS, since: datetime | None = None) -> Page:
     """Return the events of up to `limit` changes after a cursor, or since a time (naive UTC).
 
@@ -148,21 +135,6 @@ def read_after(position: str, until: str, limit: int = MAX_INTENTS) -> Page:
         if number == limit or len(page) >= ENOUGH_EVENTS:
             return Page(list(page), intent.position, has_more=True)
     return Page(list(page), max(position, until), has_more=False)
-
-
-def find_changed_products(position: str) -> ChangedProducts:
-    """Return what may have changed after a position until now, also beyond the watermark."""
-    until, of_orders = listing_rows.time_of(clocks.now() + OVERLAP), intent_kinds.scopes_of("orders")
-    count, by_orders, otherwise = 0, set["UUID"](), set["UUID"]()
-    while found := intent_rows.list_between(intent_kinds.IN_FEED, after=position, until=until, limit=MAX_INTENTS):
-        events = _read_events(found)  # they are not remembered, because a call may still be running
-        for intent in found:
-            named = {event.id for event in events[intent.position] if event.kind in (PRODUCT, STOCK)}
-            (by_orders if intent.scope in of_orders else otherwise).update(named)
-        count, position = count + len(found), found[-1].position
-        if len(found) < MAX_INTENTS:
-            break
-    return ChangedProducts(count, by_orders, otherwise)
 
 
 def _read_events(found: list[OrderIntent]) -> dict[str, list[Event]]:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
 
-WATERMARK, FENCED = "events", "fenced rows"
+WATERMARK, FENCED = checkpoint_rows.WATERMARK, "fenced rows"
 """The purposes of two checkpoints."""
 
 PURPOSES: dict[str, str] = {

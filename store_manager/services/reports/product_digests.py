@@ -3,7 +3,7 @@
 Invariant: what `Digest` returns has every change that was acknowledged before.
 
 1. A background job stores the digest, with the position of the event feed up to which it is right.
-2. A reader makes the entries of those products again that the feed has named since.
+2. A reader makes the entries of those products again that have changed since (`changed_products`).
 3. Without a stored digest that fits the settings, the reader makes all entries. That only takes longer.
 """
 
@@ -27,9 +27,9 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.models.product_digests import SHARDS, ProductDigest
 from store_manager.models.products import Product
 from store_manager.services.catalogue import suppliers
-from store_manager.services.events import feed
 from store_manager.services.purchasing.costs import UsualCosts
-from store_manager.services.reports import digest_entries, stock_scans
+from store_manager.services.reports import changed_products, digest_entries, stock_scans
+from store_manager.services.reports.changed_products import ChangedProducts
 from store_manager.services.reports.digest_entries import Holdings, Label, OpenBooks, Supply
 from store_manager.services.requests import long_reports, throttling
 from store_manager.services.system import leases, upgrades
@@ -57,10 +57,12 @@ _FORMAT = 2
 class Digest:
     """Reads the parts for one report. Flows are right from `first_day` on. Its reads raise `ReportNotReady`.
 
-    With `keys`, a part has at least the entries of these products.
+    With `keys`, a part has at least the entries of these products. One that `is_rebuilding` uses nothing stored, and
+    gives way to the tills.
     """
 
-    def __init__(self, first_day: date = date.max, *, may_use_stored: bool = True) -> None:
+    def __init__(self, first_day: date = date.max, *, is_rebuilding: bool = False) -> None:
+        self._is_rebuilding = is_rebuilding
         self._basis = Basis.of()
         first_stored_day = date(self._basis.day_of(clocks.now()).year - 1, 1, 1)
         self._first_day = min(first_day, first_stored_day)
@@ -68,7 +70,7 @@ class Digest:
         self.has_values = len(self._basis.locations) <= MAX_VALUED_LOCATIONS
         """Whether it has the holdings and the open books."""
         self.basis = f"{_FORMAT} {self._first_day} {closing_id} {self._basis.describe(self._basis.locations)}"
-        self.rows = digest_rows.list_all() if may_use_stored else []
+        self.rows = [] if is_rebuilding else digest_rows.list_all()
         self.position = self._find_position(self.rows)
         """Up to where the stored digest is right; None if it is of no use."""
 
@@ -76,12 +78,12 @@ class Digest:
         if len(rows) < SHARDS or any(row.basis != self.basis for row in rows):
             return None
         position: str = min(row.position for row in rows)
-        return None if feed.has_expired(position) else position
+        return None if changed_products.has_expired(position) else position
 
     @cached_property
-    def changes(self) -> feed.ChangedProducts:
+    def changes(self) -> ChangedProducts:
         """What has changed since the stored digest."""
-        return feed.find_changed_products(self.position) if self.position else feed.ChangedProducts(0, set(), set())
+        return changed_products.find_since(self.position) if self.position else ChangedProducts(0, set(), set())
 
     def read_labels(self, keys: Collection[str] | None = None) -> dict[str, Label]:
         """Return the labels of the products, also of retired ones."""
@@ -141,6 +143,8 @@ class Digest:
         for start in range(0, len(products), PRODUCTS_AT_ONCE):
             entries |= make(products[start : start + PRODUCTS_AT_ONCE])
             long_reports.advance(start / len(products))
+            if self._is_rebuilding:
+                _give_way()
         return entries
 
     def read_stored(self, column: str) -> dict[str, Any] | None:
@@ -183,11 +187,11 @@ def catch_up() -> None:
     """Store the digest again, if readers would have to make many entries. Once a day, all entries are made anew."""
     if not upgrades.is_finished():
         return
-    position, now = feed.find_start(), clocks.now()  # before anything is read
+    position, now = changed_products.find_position(), clocks.now()  # before anything is read
     digest = Digest()
     rebuilt_at = min(row.rebuilt_at for row in digest.rows) if digest.position else None
     if rebuilt_at is None or now - rebuilt_at > REBUILD_AFTER:
-        digest, rebuilt_at = Digest(may_use_stored=False), now
+        digest, rebuilt_at = Digest(is_rebuilding=True), now
     elif not _is_due(digest, position):
         return
     with leases.hold("product digest") as is_mine:

@@ -54,7 +54,7 @@ export function SellThrough(props) {
       drawTotals(totals),
       table({
         label: t("report_sell-through"),
-        rows: isInSizeOrder ? groups.toSorted(bySize) : groups,
+        rows: isInSizeOrder ? [...groups].sort(bySize) : groups,
         columns: [
           { title: t(by), cell: (row) => nameCell(props, row) },
           column("opening"),
