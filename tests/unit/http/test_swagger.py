@@ -300,6 +300,8 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
     }
 
     assert conditional == {
+        *("DELETE /stocktakes/{stocktake_id}", "POST /stocktakes/{stocktake_id}/booking"),
+        "PUT /stocktakes/{stocktake_id}/shelves/{shelf_id}",
         *("PATCH /shop", "PUT /shop/favourites", f"POST {SHIFT}/closing"),
         *(f"{method} /promotions/{{promotion_id}}" for method in ("PATCH", "DELETE")),
         *(f"{method} /products/{{product_id}}" for method in ("PATCH", "DELETE")),
