@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from io import BytesIO
 
@@ -15,6 +16,8 @@ _DOT_MM = 0.125
 """Of a 203 dpi printer. A bar is a whole number of dots wide, or else its neighbours would come out uneven."""
 _LABEL_DOTS = 408
 """The 51 mm between the margins of the narrowest label."""
+_PIXEL_MM = 25.4 / 96
+_HEIGHT_PX = 38
 
 
 def draw_for_label(code: str) -> str:
@@ -32,9 +35,19 @@ def draw_for_label(code: str) -> str:
         square = BytesIO()
         segno.make_qr(code, encoding="utf-8").save(square, kind="svg", omitsize=True, light="white")
         return square.getvalue().decode()
-    width = len(modules) + 2 * _QUIET_MODULES
-    dots_per_module = min(3, _LABEL_DOTS // width)
-    return draw_bars(modules.center(width, "0"), f' width="{width * dots_per_module * _DOT_MM}mm" height="10mm"')
+    return _draw_in_dots(modules.center(len(modules) + 2 * _QUIET_MODULES, "0"))
+
+
+def _draw_in_dots(modules: str) -> str:
+    """Return bars of three dots a module, or of two where three do not fit.
+
+    A browser rounds a picture's size to whole pixels, and would stretch the bars. So a frame has that size.
+    """
+    width_mm = len(modules) * min(3, _LABEL_DOTS // len(modules)) * _DOT_MM
+    bars = draw_bars(modules, f' width="{width_mm}mm" height="100%"')
+    frame_px = math.ceil(width_mm / _PIXEL_MM)
+    size = f'width="{frame_px}" height="{_HEIGHT_PX}" viewBox="0 0 {frame_px} {_HEIGHT_PX}"'
+    return f'<svg xmlns="http://www.w3.org/2000/svg" {size} preserveAspectRatio="none">{bars}</svg>'
 
 
 def encode_128(text: str) -> str:
