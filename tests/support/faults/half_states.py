@@ -26,7 +26,7 @@ HALF_STATES = (
     ),
     HalfState(
         "A repeated undo reports `unchanged` for products that the first call took back",
-        "take_back_batch-products",
+        "take_back_batch-products|undo_action",
         r"/batches/\S+ \.lines\.taken_back=(un)?changed",
         ("RETRY",),
     ),
