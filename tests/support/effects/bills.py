@@ -9,7 +9,7 @@ from tests.support.effects.suppliers import supplier
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.shops import AWKWARD_COST
 
-BILL = {"number": "F-1", "total": "5.00"}
+BILL = {"number": "F-1", "total": "2.00"}
 
 
 def days_ago(days):
@@ -17,7 +17,7 @@ def days_ago(days):
 
 
 def send_back(shop, supplier_id):
-    body = items(shop.product(9, cost=AWKWARD_COST), quantity=3) | {"supplier_id": supplier_id}
+    body = items(shop.product(9, cost=AWKWARD_COST), quantity=3, unit_cost="4") | {"supplier_id": supplier_id}
     return shop.send("POST", "/supplier-returns", body)
 
 
@@ -61,12 +61,6 @@ def return_reserved(shop):
 @case("correct_arrival")
 def correct_reserved(shop):
     return take_reserved(shop, "corrections")
-
-
-@case("recall_supplier_return")
-def recall_supplier_return(shop):
-    url = f"/supplier-returns/{send_back(shop, supplier(shop))['supplier_return_id']}"
-    return Call(f"{url}/recall", read=url)
 
 
 @case("batch_adjustments")
@@ -116,19 +110,6 @@ def change_bill(shop):
 def pay_bill(shop):
     url = enter(shop, supplier(shop))
     return Call(f"{url}/payment", {}, {"paid_on": days_ago(3)}, read=url)
-
-
-@case("unpay_bill")
-def unpay_bill(shop):
-    url = enter(shop, supplier(shop))
-    shop.send("POST", f"{url}/payment", {})
-    return Call(f"{url}/payment", read=url)
-
-
-@case("void_bill")
-def void_bill(shop):
-    url = enter(shop, supplier(shop))
-    return Call(url, read=url)
 
 
 def two_bills(shop):

@@ -29,6 +29,7 @@ from tests.support.effects import (
     Call,
     access,
     accounts,
+    bills,
     consignments,
     events,
     expiries,
@@ -1000,3 +1001,25 @@ def apply_lost_records(shop):
 def reopen_month(shop):
     month, _ = sell_long_ago(shop)
     return Call("/journal/closings/" + shop.send("POST", "/journal/closings", {"month": month})["closing_id"])
+
+
+@case("recall_supplier_return")
+def recall_supplier_return(shop):
+    return Call(f"/supplier-returns/{bills.send_back(shop, supplier(shop))['supplier_return_id']}/recall")
+
+
+@case("unpay_bill")
+def unpay_bill(shop):
+    url = bills.enter(shop, supplier(shop))
+    shop.send("POST", f"{url}/payment", {})
+    return Call(f"{url}/payment")
+
+
+@case("void_bill")
+def void_bill(shop):
+    return Call(bills.enter(shop, supplier(shop)))
+
+
+@case("batch_adjustments-from_supplier")
+def receive_from_supplier(shop):
+    return bills.receive_from_supplier(shop)

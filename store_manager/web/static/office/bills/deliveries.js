@@ -63,6 +63,7 @@ export function DeliveryList({ supplierId, rows, label, empty }) {
         {
           title: t("delivery"),
           isLong: true,
+          share: 52,
           cell: deliveryName,
           note: (one) => [isChain() && locationName(one.location), deliveryNote(one)].filter(Boolean).join(" · "),
         },

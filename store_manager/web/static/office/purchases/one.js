@@ -111,8 +111,10 @@ export function OneOrder({ order, reload }) {
     const step = Number(delivery.delivery_id.split(".")[1]);
     const mayCorrect = may("correct_costs") && hasGoods && delivery.kind !== "RETURN";
     return h(
-      Section,
-      { key: step, title: deliveryName(delivery), note: delivery.note, buttons: deliveryMark(delivery) },
+      "div", // no landmark, because two deliveries of one day have the same title
+      { key: step, class: "card stack" },
+      h("div", { class: "heading section-heading" }, h("h2", null, deliveryName(delivery)), deliveryMark(delivery)),
+      delivery.note && h("p", { class: "soft" }, delivery.note),
       deliveredLines(delivery),
       h(
         "div",

@@ -181,8 +181,7 @@ const owedOf = (balance) =>
   };
 
 /** @param {Balance} balance */
-const creditOf = (balance) =>
-  balance && { value: money(String(balance.expected_credit)), note: records("before_taxes") };
+const creditOf = (balance) => balance && { value: money(String(balance.expected_credit)), note: bills("before_tax") };
 
 /** Load a page of a supplier's purchase orders, if the role may. @param {{ supplier_id: string, status?: "OPEN", limit: number }} query */
 const useOrders = (query) =>
@@ -210,7 +209,8 @@ const facts = ({ contact, email, phone, address, safety_days, cover_days, paymen
       [t("email"), mailLink(email)],
       [t("address"), address],
       [t("payment"), t("pay_within", { count: payment_days ?? USUAL_PAYMENT_DAYS })],
-      [t("reordering"), t("reordering_text", { cover: cover_days, safety: safety_days })],
+      [t("covers"), t("days", { count: cover_days })],
+      [t("reserve"), t("days", { count: safety_days })],
       [t("note"), note],
     ]),
   );
