@@ -36,6 +36,7 @@ MAX_TAG_LENGTH = 64
 
 _PRICE: dict[str, Any] = {"minimum": 0, "maximum": 1_000_000_000}
 _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
+_SHORT_NAME: dict[str, Any] = _NAME | {"maxLength": 64}
 
 BY_LOCATION = ("reorder_points", "reorder_targets", "prices")
 """The maps whose keys are the codes of locations."""
@@ -207,9 +208,7 @@ class Product(UniqueModel):
         "Its earlier SKUs, whose labels still scan unless another product has that SKU",
         is_detail=True,
     )
-    brand = writable(
-        columns.Text(), "Its brand or publisher", example="Lumo", is_detail=True, **_NAME | {"maxLength": 64}
-    )
+    brand = writable(columns.Text(), "Its brand or publisher", example="Lumo", is_detail=True, **_SHORT_NAME)
     tags = writable(
         FrozenList(columns.Text(), default=None, db_field="free_tags"),  # `tags` would be a late column
         "Free words by which it is found and grouped, such as a season or an author",

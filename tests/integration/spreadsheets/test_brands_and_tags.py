@@ -33,15 +33,15 @@ def test_an_author_is_added_to_the_tags_and_a_list_of_tags_replaces_them(api, ru
 def test_variants_take_the_brand_and_the_tags_of_their_first_row(api, run):
     small, large = code(), code()
     header = "Handle,Title,Vendor,Tags,Option1 Name,Option1 Value,Variant SKU,Variant Price"
-    rows = [f'{small},Shirt {small},Lumo,"linen, summer",Size,S,{small},9', f"{small},,,,,L,{large},9"]
+    rows = [f'{small},Shirt {small},Lu &amp; Mo,"linen, sun &amp; sea",Size,S,{small},9', f"{small},,,,,L,{large},9"]
     Path("shop.csv").write_text("\n".join([header, *rows]))
     assert run("import", "shop.csv", "--yes", "--column=Vendor=brand", "--column=Tags=tags").exit_code == 0
-    assert read(api, small) == read(api, large) == ("Lumo", ["linen", "summer"], None)
+    assert read(api, small) == read(api, large) == ("Lu & Mo", ["linen", "sun & sea"], None)
 
 
 @pytest.mark.parametrize("name", ["all.csv", "all.xlsx", "api.csv"])
 def test_an_export_brings_them_back_unchanged(api, run, name):
-    given = [("=Lumo", ["Austen, Jane"]), ("007", ["1984", "a, b", "Été"]), (None, ["-50%"])]
+    given = [("=Lumo", ["Austen, Jane"]), ("007", ["1984", "a, b", "Été"]), (None, ["-50%", "<b>"])]
     made = [create(api, brand=brand, tags=tags) for brand, tags in given]
     if name == "api.csv":
         Path(name).write_bytes(api.request("GET", "/products?limit=3", Accept="text/csv").data)

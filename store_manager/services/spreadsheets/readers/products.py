@@ -164,7 +164,10 @@ class ProductReader(StockReader):
 
     def _read_shared(self, row: Row) -> Shared:
         shared = {field: row.get(field) for field in _SHARED if field in row.filled}
-        shared |= {field: tags.read(row, field) for field in tags.FIELDS if field in row.filled}
+        for field in row.filled.keys() & tags.FIELDS:
+            shared[field] = tags.read(row, field, may_be_html=not self._is_own)
+        if shared.get("brand") and not self._is_own:
+            shared["brand"] = plain_text(shared["brand"]) or None
         if shared.get("name") and self.layout.program.name:
             shared["name"] = plain_text(shared["name"])
         if "name" in shared:

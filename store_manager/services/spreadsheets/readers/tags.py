@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.batches import MAX_LINES
 from store_manager.services.shop.facets import TAG, drop_repeated
+from store_manager.services.spreadsheets.readers.markup import plain_text
 from store_manager.services.text import tag_lists
 
 if TYPE_CHECKING:
@@ -18,9 +19,10 @@ if TYPE_CHECKING:
 LISTED, ADDED = FIELDS = "tags", "added_tag"
 
 
-def read(row: Row, field: str) -> list[str]:
-    """Return the tags in all columns of one of the `FIELDS`."""
-    return [tag for text in row.get_all(field) for tag in tag_lists.split(text or "", at_commas=field == LISTED)]
+def read(row: Row, field: str, *, may_be_html: bool) -> list[str]:
+    """Return the tags in all columns of one of the `FIELDS`. The semicolon of a web shop's `&amp;` separates none."""
+    texts = [plain_text(text) if may_be_html else text for text in filter(None, row.get_all(field))]
+    return [tag for text in texts for tag in tag_lists.split(text, at_commas=field == LISTED)]
 
 
 def keep_stored(rows: Iterator[Row], target: Target) -> Iterator[Row]:
