@@ -77,6 +77,7 @@ SUPPLIER_RETURN = Representation(
     },
     version="head.version",
 )
+_EXAMPLE = {"product_id": IdField.__schema_example__, "quantity": 2}
 _ITEM = Input(
     "SupplierReturnItem",
     {
@@ -84,7 +85,7 @@ _ITEM = Input(
         "quantity": WholeField(description="Units", limits=shared.UNITS, required=True, example=2),
         "unit_cost": UnitCostField(description=f"{_CREDIT}; by default the cost that a purchase order would have"),
     },
-    example={"product_id": IdField.__schema_example__, "quantity": 2},
+    example=_EXAMPLE,
 )
 NEW = Input(
     "SupplierReturnNew",
@@ -95,6 +96,7 @@ NEW = Input(
         **ALLOW_BELOW_RESERVED,
         **shared.NOTE,
     },
+    example={"supplier_id": IdField.__schema_example__, "items": [_EXAMPLE]},
 )
 
 _ID = path_id("supplier_return_id", "The return's id")

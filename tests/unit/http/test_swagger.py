@@ -247,7 +247,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
         if name.endswith(("POST /restore/applications", "{number}/cancellation", "{quote_id}/withdrawal")):
             continue
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
-            ("/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/retry", "/resumption")
+            ("/restoration", "/gift-cards", "/code", "/dispatch", "/recall", "/test", "/retry", "/resumption")
         )
         assert len(bodies) == expected, name
         if bodies:
