@@ -51,5 +51,5 @@ def find_taken_back(order: Consignment, reversal: Step) -> dict[UUID, list[Dated
         for arrival, units in before.list_arrivals(item.product_id):
             came = expiries.keep_oldest(read_expiries(arrival.expiries) or [DatedUnits(None, units)], units)
             taken += expiries.keep_newest(came, units - kept.get(arrival.step, 0))
-        found[item.product_id] = expiries.if_dated(taken)
+        found[item.product_id] = read_expiries(expiries.if_dated(taken)) or None
     return found

@@ -53,10 +53,10 @@ def keep_newest(goods: Sequence[DatedUnits], units: int) -> list[DatedUnits]:
     return keep_oldest(goods[::-1], units)[::-1]
 
 
-def if_dated(goods: Iterable[DatedUnits]) -> list[DatedUnits] | None:
+def if_dated(goods: Iterable[DatedUnits]) -> list[tuple[date | None, int]] | None:
     """Return goods as a movement or an item stores them: None unless one has a day."""
     joined = _join(goods)
-    return joined if any(one.day for one in joined) else None
+    return [*joined] if any(one.day for one in joined) else None
 
 
 def first_day_of(goods: Iterable[tuple[date | None, int]] | None) -> date | None:
@@ -64,7 +64,7 @@ def first_day_of(goods: Iterable[tuple[date | None, int]] | None) -> date | None
     return min((day for day, _ in goods or () if day), default=None)
 
 
-def follow(before: Stock | None, movements: Iterable[MovementColumns]) -> list[DatedUnits] | None:
+def follow(before: Stock | None, movements: Iterable[MovementColumns]) -> list[tuple[date | None, int]] | None:
     """Return a stock's list after these movements."""
     goods = read_expiries(before.expiries if before else None)
     on_hand = before.on_hand if before else 0
@@ -72,7 +72,7 @@ def follow(before: Stock | None, movements: Iterable[MovementColumns]) -> list[D
         if goods or movement.expiries:
             goods = _follow_one(goods, on_hand, movement)
         on_hand += movement.delta
-    return goods or None
+    return [*goods] or None
 
 
 def _follow_one(goods: list[DatedUnits], on_hand: int, movement: MovementColumns) -> list[DatedUnits]:

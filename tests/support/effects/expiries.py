@@ -6,6 +6,7 @@ from store_manager import clocks
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.chain_batches import import_order, orders_of_a_supplier
 from tests.support.effects.consignments import items, start
+from tests.support.effects.invoices import mail_quote
 from tests.support.effects.locations import in_chain
 from tests.support.effects.sales import plain_call, shared_case
 from tests.support.shop.locations import NORTH
@@ -23,7 +24,7 @@ def deliver(shop, days):
 
 
 def new_label(product_id):
-    return {"product_id": product_id, "price": 1, "quantity": 2, "valid_until": day(2)}
+    return {"product_id": product_id, "price": 5, "quantity": 2, "valid_until": day(2)}
 
 
 def reduce(shop, product_id):
@@ -68,7 +69,7 @@ def list_expiring_goods(shop):
 @case("create_reduced_label")
 def create_reduced_label(shop):
     in_chain(shop)
-    vary = {"product_id": shop.product(price=77), "price": 2, "quantity": 3, "valid_until": day(3), "location": NORTH}
+    vary = {"product_id": shop.product(price=77), "price": 6, "quantity": 3, "valid_until": day(3), "location": NORTH}
     return Call("/reduced-labels", new_label(shop.product(9)), vary, ignore=("code",))
 
 
@@ -90,3 +91,17 @@ def use_a_label(operation, shop):
     product_id = shop.product(9)
     url, body = plain_call(operation, shop, product_id)
     return Call(url, body, {"items.reduced_label": reduce(shop, product_id)})
+
+
+@case("print_quote")
+def print_with_a_label(shop):
+    product_id = shop.product(9)
+    return Call("/orders/quote.html", items(product_id), {"items.reduced_label": reduce(shop, product_id)})
+
+
+@case("mail_quote")
+def mail_with_a_label(shop):
+    mail_quote(shop)  # lets the subject carry the content
+    product_id = shop.product(9)
+    body = items(product_id) | {"to": f"jd@{shop.word}.example"}
+    return Call("/orders/quote/mails", body, {"items.reduced_label": reduce(shop, product_id)}, only=("subject",))
