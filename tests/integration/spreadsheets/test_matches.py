@@ -20,7 +20,7 @@ def on_hand(*goods):
 
 def test_a_code_that_is_another_product_s_sku_books_nothing_until_it_is_answered_once(command, settings, database):
     teapot, supplier = shops.new_product(1, name="Teapot"), shops.new_key()
-    cola = shops.new_product(1, name="Cola", price=Decimal("1.50"))
+    cola = shops.new_product(1, name="Cola", price=Decimal(5))
     note = f"Item no,Name,Delivered,Line total¶{teapot.sku},Cola crate,2,24.00¶P,Pallet,1,9.00¶Total,,,33.00"
 
     def book(*answers, status=0):
