@@ -54,7 +54,7 @@ function endDay({ product_id, location, expires_on }, units) {
 
 /** @param {{ line: Line, onDone: () => unknown }} props */
 export function Actions({ line, onDone }) {
-  const [opened, open] = useState(/** @type {typeof WriteOff | null} */ (null));
+  const [opened, open] = useState("");
   const name = nameOf(line);
 
   async function sayNoneLeft() {
@@ -66,23 +66,23 @@ export function Actions({ line, onDone }) {
 
   /** @param {string} action */
   const labelOf = (action) => t("action_on", { action: t(action), name, day: date(line.expires_on) });
-  /** @param {string} action @param {typeof WriteOff} dialog */
-  const button = (action, dialog) =>
+  /** @param {string} action */
+  const button = (action) =>
     h(
       "button",
-      { type: "button", class: "quiet", "aria-label": labelOf(action), onClick: () => open(() => dialog) },
+      { type: "button", class: "quiet", "aria-label": labelOf(action), onClick: () => open(action) },
       t(action),
     );
   const mayReduce = may("create_reduced_label") && !line.open_price && line.expires_on >= todayAt(line);
   return h(
     "div",
     { class: "expiry-actions" },
-    mayReduce && button("reduce", Reduction),
+    mayReduce && button("reduce"),
     may("adjust_stock") && [
-      button("write_off", WriteOff),
+      button("write_off"),
       h(Action, { class: "bare", "aria-label": labelOf("none_left"), run: sayNoneLeft }, t("none_left")),
     ],
-    opened && h(opened, { line, onClose: () => open(null), onDone }),
+    opened && h(opened === "reduce" ? Reduction : WriteOff, { line, onClose: () => open(""), onDone }),
   );
 }
 

@@ -30,13 +30,16 @@ export class LabelsCopy {
   /** Read the labels, and tell whether the server responded. Without a response, the known ones stay. */
   async read() {
     const query = { location: this.#locate() };
-    const { result } = may("list_reduced_labels")
-      ? await this.#connection.read((options) => call("GET", "/reduced-labels", { query, ...options }))
-      : {};
+    if (!may("list_reduced_labels")) {
+      return false;
+    }
+    const { result } = await this.#connection.read((options) => call("GET", "/reduced-labels", { query, ...options }));
     if (!result) {
       return false;
     }
-    const labels = result.labels.map(({ code, product_id, price, location, ends_at }) => ({
+    /** @type {KnownLabel[]} */
+    const valid = result.labels;
+    const labels = valid.map(({ code, product_id, price, location, ends_at }) => ({
       code,
       product_id,
       price,
