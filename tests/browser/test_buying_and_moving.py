@@ -396,7 +396,7 @@ def test_an_arrival_asks_whether_its_goods_were_counted_and_the_movements_lead_t
     site.call("PUT", f"/stocks/{tea['product_id']}?location=north", {"quantity": 6})
     page.open(f"/office#/transfers/{key}/receive")
     page.fill(f"Quantity of {tea['name']}", "5")
-    page.click("Receive")
+    page.click("Save the delivery")
     page.see("Were these goods already counted?", f"{tea['name']}: 6 more")
     page.check("arrival-counted")
     page.click("Receive")

@@ -43,8 +43,13 @@ _DOCUMENT = Representation(
         "is_correction": FlagField(description="Whether the movement reverses an arrival", required=True),
     },
 )
-_FIELD = restx.Nested(_DOCUMENT.model, description="Only in a list, if a document other than an order has made it")
-_FIELD.only_with = lambda thing: isinstance(thing, _WithDocument)
+_FIELD = restx.Nested(
+    _DOCUMENT.model,
+    attribute=lambda movement: movement.document if isinstance(movement, _WithDocument) else None,
+    description="The transfer, purchase order, return or stocktake that has made it; null if none has",
+    required=True,
+    allow_null=True,
+)
 _FIELD.is_in_tables = False
 DOCUMENT: Fields = {"document": _FIELD}
 

@@ -19,7 +19,7 @@ def count(api, product, quantity, location="north"):
 def list_documents(api, product, location):
     movements = api.get(f"/stocks/{product}/movements?location={location}")["movements"]
     names = "kind number from to supplier_name is_correction"
-    return [(one["reason"], *pick(one["document"], names)) for one in movements if "document" in one]
+    return [(one["reason"], *pick(one["document"], names)) for one in movements if one["document"]]
 
 
 def test_the_arrival_of_a_transfer_asks_whether_a_count_has_included_it(api):

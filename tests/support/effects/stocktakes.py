@@ -1,9 +1,6 @@
 """Stocktakes, and arrivals that a count has included."""
 
-from datetime import timedelta
-
-from store_manager import clocks
-from tests.support.effects import Call, case
+from tests.support.effects import FAR_AHEAD, Call, Refused, case
 from tests.support.effects.consignments import items, start
 from tests.support.effects.locations import in_chain
 
@@ -20,8 +17,8 @@ def add_shelf(shop, url, product_id, **more):
 
 
 def vary_shelf(product_id):
-    earlier = f"{clocks.now() - timedelta(hours=1):%FT%TZ}"
-    vary = {"name": "Window", "items.product_id": product_id, "items.quantity": 2, "items.counted_at": earlier}
+    future = Refused(f"{FAR_AHEAD}T00:00:00Z", "REQUEST_INVALID")
+    vary = {"name": "Window", "items.product_id": product_id, "items.quantity": 2, "items.counted_at": future}
     return vary | {"items": items(product_id)["items"]}
 
 
@@ -40,11 +37,6 @@ def list_stocktakes(shop):
     for name in ("First", "Second"):
         shop.send("POST", "/stocktakes", {"name": name})
     return shop.pages("/stocktakes", {"?status": "BOOKING", "?location": "south"})
-
-
-@case("discard_stocktake")
-def discard(shop):
-    return Call(start_stocktake(shop)[0])
 
 
 @case("add_shelf")

@@ -38,6 +38,7 @@ from tests.support.effects import (
     promotions,
     quotes,
     sales,
+    stocktakes,
     suppliers,
 )
 from tests.support.effects.addresses import ADDRESS, order_with_address, replaced_customer_with_address
@@ -630,6 +631,7 @@ def sell_beyond_a_label(shop):
     return Call("/sales", {"items": [item], "payments": [CARD]})
 
 
+case("discard_stocktake")(lambda shop: Call(stocktakes.start_stocktake(shop)[0]))
 case("withdraw_quote")(lambda shop: Call(f"{quotes.url_of(quotes.save(shop))}/withdrawal"))
 case("make_sale-quote")(partial(use_quote, "/sales", {"payments": [CARD]}))
 case("place_order-quote")(partial(use_quote, "/orders", {}))
