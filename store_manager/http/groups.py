@@ -31,7 +31,7 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
         ("suppliers", "supplier-matches", "reorder-suggestions", "purchase-orders", "supplier-returns", "bills"),
     ),
     "transfers": ("Goods that go from one location to another", ("transfers",)),
-    "batches": ("Many changes in one request, and spreadsheets", ("batches", "spreadsheets")),
+    "batches": ("Many changes in one request, and spreadsheets", ("batches", "actions", "spreadsheets")),
     "shop": ("The shop's settings and locations", ("shop", "locations")),
     "mails": ("Receipts, invoices, quotes and purchase orders by e-mail", ("mails",)),
     "access": ("Access keys, staff, devices and sessions", ("keys", "staff", "devices", "session")),

@@ -86,10 +86,19 @@ class _InputModel(RestxModel):
     @property
     def _schema(self) -> dict[str, Any]:
         schema: dict[str, Any] = super()._schema
-        usual = {name: one for name, one in schema["properties"].items() if RARELY_SET.keys().isdisjoint(one)}
-        if len(usual) < len(self):
-            schema["example"] = {name: one["example"] for name, one in usual.items() if "example" in one}
+        if not all(map(RARELY_SET.keys().isdisjoint, schema["properties"].values())):
+            schema["example"] = self._build_example(schema["properties"])
         return schema if self.example is None else schema | {"example": self.example}
+
+    def _build_example(self, properties: dict[str, Any]) -> dict[str, Any]:
+        """Return the examples of the usual fields. A required list of objects gets one entry."""
+        usual = {name: one for name, one in properties.items() if RARELY_SET.keys().isdisjoint(one)}
+        example = {name: one["example"] for name, one in usual.items() if "example" in one}
+        for name in usual.keys() - example.keys():
+            entry = getattr(getattr(self[name], "container", None), "model", None)
+            if self[name].required and isinstance(entry, _InputModel):
+                example[name] = [entry.example or entry._build_example(entry.__schema__["properties"])]  # noqa: SLF001
+        return example
 
 
 class Input:

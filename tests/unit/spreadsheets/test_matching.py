@@ -17,12 +17,12 @@ EAN = "4006381333931"
 
 
 def product(sku, name, **values):
-    return Product().replace(product_id=uuid4(), sku=sku, name=name, **{"price": Decimal(50)} | values)
+    return Product().replace(product_id=uuid4(), sku=sku, name=name, price=Decimal(50), **values)
 
 
 GOODS = (
     product("A1", "Mug", barcode=EAN, supplier="Acme", supplier_sku="AC-77", pack_size=6),
-    product("A2", "Cola can", supplier="Acme", supplier_sku="1001", pack_size=24, price=Decimal(15)),
+    product("A2", "Cola can", supplier="Acme", supplier_sku="1001", pack_size=24),
     product("1001", "Teapot"),
     product("2002", "Tomato can", barcode="96385074"),
     product("B", "Brie", unit="g", price_per=1000),
@@ -153,7 +153,7 @@ def test_a_code_counts_only_for_its_supplier_and_an_assigned_sku_is_the_shop_s()
 def test_answers_hold_for_the_next_document_of_that_supplier():
     header = "Item no,EAN,Name,Delivered,Line total¶"
     rows = [
-        f"1001,{EAN},Cola,2,24.00",
+        f"1001,{EAN},Cola,2,120.00",
         ",,Wheel of Brie,1,50.00",
         "M,,Sundry pot,1,4.00",
         "M,,Mug,1,3.00",
@@ -162,9 +162,9 @@ def test_answers_hold_for_the_next_document_of_that_supplier():
     answers = {2: "A2", 3: "B", 4: "1001", 5: "A1", 6: ""}
     shop = after(header + "¶".join(rows), matches=answers, case_sizes={2: 24, 3: 2500})
     second = header + "¶".join(rows[::-1])
-    assert booked(second, shop, supplier="Acme") == "1 A1 at 3.00; 1 1001 at 4.00; 2500 B at 20.00; 48 A2 at 0.50"
+    assert booked(second, shop, supplier="Acme") == "1 A1 at 3.00; 1 1001 at 4.00; 2500 B at 20.00; 48 A2 at 2.50"
     with read(second, shop, supplier="Acme") as sheet:
-        assert (sheet.total, sheet.left_out, sheet.new_matches) == (81, 9, [])
+        assert (sheet.total, sheet.left_out, sheet.new_matches) == (177, 9, [])
     assert len(wrong_of(second, target=shop, supplier="Bolt")) == 5
     assert wrong_of(f"{header}1001,96385074,Cola,2,24.00", target=shop, supplier="Acme") == [("A2", "several_products")]
 
