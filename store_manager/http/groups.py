@@ -10,14 +10,14 @@ from typing import Any
 
 GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "products": ("The products, also in bulk for a till", ("products", "categories", "brands", "tags", "catalogue")),
-    "stocks": ("Units on hand, reserved and available, and their movements", ("stocks",)),
+    "stocks": ("Units on hand, reserved and available, and their movements", ("stocks", "expiring-goods")),
     "stocktakes": ("Counts that several people share", ("stocktakes",)),
     "orders": ("Orders, from reservation to hand-over", ("orders", "addresses")),
     "sales": ("Sales in one request, exchanges, returns and receipts", ("sales", "receipts")),
     "invoices": ("Invoices, credit notes and quotes", ("invoices", "quotes")),
     "tills": ("Tills, their shifts, printers and cash drawers", ("tills", "printers")),
     "gift-cards": ("Gift cards and store credit", ("gift-cards",)),
-    "promotions": ("Savings that the till gives by itself", ("promotions",)),
+    "promotions": ("Savings that the till gives by itself", ("promotions", "reduced-labels")),
     "users": ("The customers, their points and their accounts", ("users", "customer figures", "points", "accounts")),
     "reports": (
         "Sales, margins, stock and the journal",

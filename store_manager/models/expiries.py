@@ -35,6 +35,9 @@ class DatedUnits(NamedTuple):
 class Expiries(FrozenList):
     """A list of `DatedUnits`, in the order in which they came. It is null if none has a day."""
 
+    is_added_last = True
+    """In `stocks`, it would otherwise make `value_delta` a late column for an upgrade from 1.0.0."""
+
     def __init__(self) -> None:
         super().__init__(columns.Tuple(columns.Date(), columns.BigInt()), default=None)
 

@@ -199,4 +199,8 @@ def _refuse_contradictions(name: str, first: type[StoreModel], other: type[Store
 def _merge_columns(name: str, sharing: Sequence[type[StoreModel]]) -> type[StoreModel]:
     # Python refuses a base class that stands before its own subclass.
     bases = tuple(model for model in sharing if [other for other in sharing if issubclass(other, model)] == [model])
-    return type(name, bases, {"__table_name__": name, "__options__": sharing[0].__options__})
+    merged: type[StoreModel] = type(name, bases, {"__table_name__": name, "__options__": sharing[0].__options__})
+    declared = merged._columns  # noqa: SLF001 - `sync_table` adds columns in this order
+    for last in [key for key, column in declared.items() if getattr(column, "is_added_last", False)]:
+        declared[last] = declared.pop(last)
+    return merged

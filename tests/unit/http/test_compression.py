@@ -155,9 +155,10 @@ def test_only_reads_are_compressed_and_these_are_not():
     assert {one.name for one in reads if may_hold_secret("get", one.representations)} == {
         *("list_webhooks", "get_webhook"),  # a URL may have a token
         *("list_promotions", "get_promotion", "list_quotes", "get_quote", "export_user"),  # unpublished codes
+        "list_reduced_labels",  # a code gives a lower price
         *("get_batch", "preview_undo"),  # their lines have any fields
         # These are small, so nobody has listed their fields.
-        *("get_shop", "list_presets", "get_cluster", "trace_product"),
+        *("get_shop", "list_presets", "get_cluster", "trace_product", "list_expiring_goods"),
         *("get_health", "get_health_check", "explain_problem"),
     }
 

@@ -31,7 +31,7 @@ CREATED_WIDE = {
         scale_code sku state supplier supplier_sku tax_class tracked unit updated_at updated_by version
     """,
     # Version 1.5.0 has them all, and an older store is upgraded while no server runs.
-    "stocks": "reserved_delta sold_ahead updated_at version value value_delta",
+    "stocks": "reserved reserved_delta sold_ahead updated_at version value value_delta",
 }
 """The released columns of the tables with more than 32 of a kind. Never add one that an upgrade would have to add."""
 
@@ -63,7 +63,7 @@ def test_an_upgrade_from_the_first_releases_adds_the_maps_of_orders_before_newer
 def test_an_upgrade_from_1_0_adds_the_value_of_movements_before_newer_columns_make_it_late():
     [table] = (one for one in declared_tables(MODELS) if one.name == "stocks")
     added = list(table.shape)  # `sync_table` adds them in this order
-    newer = ("is_undo", "late_costs", "happened_at", "amount", "cost_named")
+    newer = ("is_undo", "late_costs", "happened_at", "amount", "cost_named", "expiries")
     earlier = {name: column for name, column in table.shape.items() if name not in newer}
     for name in ("value", "value_delta"):
         assert added.index(name) < min(map(added.index, newer))
