@@ -55,7 +55,7 @@ def has_expired(position: str) -> bool:
 
 def find_since(position: str) -> ChangedProducts:
     """Return what may have changed after a position."""
-    until = listing_rows.time_of(clocks.now() + clocks.WORST_SKEW)
+    until = listing_rows.time_of(clocks.now() + clocks.USUAL_SKEW)
     count, by_orders, otherwise = 0, set["UUID"](), set["UUID"]()
     while found := intent_rows.list_between(SCOPES, after=position, until=until, limit=INTENTS_AT_ONCE):
         for order in order_rows.find_many({one.subject for one in found if one.scope in _OF_ORDERS}).values():
