@@ -154,6 +154,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/stocktakes",
         *(f"/stocktakes/{{stocktake_id}}/{part}" for part in ("shelves", "differences", "uncounted")),
         "/purchase-orders",
+        "/bills",
+        *(f"/suppliers/{{supplier_id}}/{part}" for part in ("bills", "deliveries", "deliveries/items")),
         "/stocks/{product_id}/locations",
         "/mails",
         "/invoices",
