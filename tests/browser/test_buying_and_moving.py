@@ -400,7 +400,7 @@ def test_an_arrival_asks_whether_its_goods_were_counted_and_the_movements_lead_t
     page.see("Were these goods already counted?", f"{tea['name']}: 6 more")
     page.check("arrival-counted")
     page.click("Receive")
-    page.see("Closed")
+    page.see("Value sent")
     assert held(site, tea, "north")[0] == 6
     page.open(f"/office#/stock/{tea['product_id']}")
     page.see("Sent to North")

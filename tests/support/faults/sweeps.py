@@ -56,6 +56,8 @@ def assert_no_breach(trials):
 def _answer_of(response):
     if response.status_code >= 400:
         return response.json["code"]
+    if response.status_code == 202 and response.json.get("status") == "BOOKING":  # a stocktake asks for a repeat
+        return UNKNOWN
     if response.status_code != 207:
         return SUCCESS
     has_batches_left = response.json.get("left")  # an undo that has run out of time
