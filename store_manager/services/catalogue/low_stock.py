@@ -32,6 +32,7 @@ from store_manager.dao import shared_writes
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
+from store_manager.errors import DatabaseUnavailable
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
@@ -254,7 +255,10 @@ def add_before_return(before: Product, after: Product) -> None:
 
 def remove_after_rise(product: Product, location: str, before: int, after: int, at: datetime) -> None:
     """Remove a product, in the background, from the lists in which it belonged until its available units rose."""
-    outdated = _rows_of(product, location, before, unless=after)
+    try:
+        outdated = _rows_of(product, location, before, unless=after)
+    except DatabaseUnavailable:  # it may read the shop's minimums, and the stock has already changed
+        return
     if shared_writes.is_collecting():
         low_stock_rows.remove(outdated, known_at=at)
     elif outdated:
