@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.schema import former_links, locks, own_tables
+from store_manager.schema import former_links, former_products, locks, own_tables
 from store_manager.schema.packaged import RETIRED_TABLES
 from store_manager.schema.runner import StepRunner, SyncOptions
 from store_manager.schema.steps import Step
@@ -46,8 +46,15 @@ def choose_finish_time(options: SyncOptions) -> datetime:
     return max(now, options.restored_until or now)
 
 
+def _list_late_products(database: Database) -> None:
+    """List the products that servers of the previous release have written since the migrations read them."""
+    first = own_tables.find_migrations(database).get(upgrades.MIGRATION)
+    if first and first.ended_at:
+        former_products.list_changed_since(first.ended_at - clocks.USUAL_SKEW)
+
+
 def finish_upgrade(database: Database, settings: Settings, options: SyncOptions | None = None) -> None:
-    """Fence the previous release off, convert its links, and open the gate. After a crash, the next call does the rest.
+    """Fence the previous release off, convert what it wrote, and open the gate. After a crash, a call does the rest.
 
     It needs every node. Raises SchemaBehind if the store has an older format, LockHeld, and as `fence_off` does.
     """
@@ -57,6 +64,7 @@ def finish_upgrade(database: Database, settings: Settings, options: SyncOptions 
         with locks.hold(database, PURPOSE, lease_s=settings.schema_lease_s, wait_s=options.wait_s) as lease:
             fence_off(StepRunner(database, settings, lease, options, lambda _progress: None))
     if not upgrades.is_finished():
+        _list_late_products(database)
         former_links.convert()
         upgrades.record_finish(choose_finish_time(options))
         former_links.convert()  # what the servers have written during the first scan

@@ -1,4 +1,4 @@
-"""Converts what older releases have stored for a product. Only migrations and the converter use it."""
+"""Converts what older releases have stored for a product. Only migrations and upgrades use it."""
 
 from __future__ import annotations
 
@@ -13,15 +13,18 @@ from store_manager.dao import indexes as index_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.database.queries import param, params, prepare
 from store_manager.errors import Contended
 from store_manager.models.product_details import NO_DETAILS, ProductDetails
 from store_manager.models.products import Product, list_option_names
+from store_manager.schema.errors import TRANSIENT_ERRORS
 from store_manager.services.catalogue import products
 from store_manager.services.indexes import indexed_resources
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Iterable
+    from datetime import datetime
     from uuid import UUID
 
 _COPIED = (*vars(ProductDetails()), "option_names", "copied_json")
@@ -64,12 +67,19 @@ def _decode(text: str) -> dict[str, Any]:
     return values | {"option_names": list_option_names(values["options"]), "copied_json": text}
 
 
-def list_by_supplier_or_state(row: Mapping[str, Any]) -> None:
+def list_changed_since(moment: datetime) -> None:
+    """Do as `list_by_supplier_or_state` for the products that were changed since a time (naive UTC). Idempotent."""
+    for page in scanned_rows.scan_products():
+        for product in page.items:
+            if product.updated_at and product.updated_at >= moment:
+                conditional.retry_until_response(partial(list_by_supplier_or_state, product), TRANSIENT_ERRORS)
+
+
+def list_by_supplier_or_state(product: Product) -> None:
     """Write the rows that list a product under its supplier, or as retired.
 
     Consistency: the write level. Idempotent. Partitions: those of the rows.
     """
-    product = Product(**row)
     if products.INDEXED.can_check(product) and product.updated_at:
         for table in (listing_rows.FACETS, product_lookup_rows.FACET_NAMES):
             if rows := products.INDEXED.rows_of(product, table):

@@ -20,6 +20,7 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import words as word_rows
 from store_manager.dao.indexes import IndexTable, microseconds_of
 from store_manager.models.claims import ResourceState
+from store_manager.models.products import Product
 from store_manager.schema import fills, former_products, own_tables
 from store_manager.schema.backfills import Backfill, Change, Create, Put, change, create, execute, put
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
@@ -103,7 +104,8 @@ def index_product(row: Mapping[str, Any]) -> None:
 
 def list_product(row: Mapping[str, Any]) -> None:
     """List a row of `products` under its supplier, or as retired. It needs those two columns, and its two times."""
-    conditional.retry_until_response(partial(former_products.list_by_supplier_or_state, row), TRANSIENT_ERRORS)
+    write = partial(former_products.list_by_supplier_or_state, Product(**row))
+    conditional.retry_until_response(write, TRANSIENT_ERRORS)
 
 
 def list_account(row: Mapping[str, Any]) -> None:

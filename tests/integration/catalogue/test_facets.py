@@ -1,5 +1,6 @@
 """Category, brand, tags and supplier select products in one way, and each has a list of the names in use."""
 
+from functools import partial
 from urllib.parse import urlencode
 from uuid import UUID, uuid4
 
@@ -7,10 +8,12 @@ import pytest
 
 from store_manager.dao import indexes as index_rows
 from store_manager.dao import listings as listing_rows
+from store_manager.schema import fences
 from store_manager.services.catalogue import products, selections
 from store_manager.services.shop.facets import SUPPLIER
 from tests.support.database.schemas import migrate
 from tests.support.shop.promotions import remove_promotions
+from tests.support.upgrades import unfinished_upgrade
 
 PATHS = {"category": "/categories", "brand": "/brands", "tag": "/tags", "supplier": "/suppliers/names"}
 
@@ -152,12 +155,15 @@ def test_a_retired_product_is_found_by_its_name_until_it_is_restored(api, word):
     assert find_retired(api, word) == [first, second, third]
 
 
-def test_the_migration_lists_the_products_of_an_older_release(api, word, database, settings):
+@pytest.mark.parametrize("step", [partial(migrate, number="0018"), fences.finish_upgrade], ids=["migration", "finish"])
+def test_an_upgrade_lists_the_products_of_an_older_release(api, word, database, settings, step):
+    """Its servers also write after the migration, and the leader of several machines finishes without an audit."""
     supplied, retired = create(api, supplier=word), create(api, name=word, supplier=word)
     api.request("DELETE", f"/products/{retired}")
     for one in (supplied, retired):
         product = products.PRODUCTS.read(UUID(one))
         index_rows.remove(products.INDEXED.rows_of(product, listing_rows.FACETS))
     assert find(api, supplier=word) == find_retired(api, word) == []
-    migrate(database, settings, "0018")
+    with unfinished_upgrade():
+        step(database, settings)
     assert (find(api, supplier=word), find_retired(api, word)) == ([supplied], [retired])
