@@ -142,8 +142,13 @@ def test_a_product_gets_a_photo_and_then_another_and_is_archived_and_restored(pa
     page.check("product")
 
     page.see("3 available")
+    pack = site.product(None, pack_of=product["product_id"], pack_units=6)
+    supplier_id = site.post("/suppliers", {"name": unique_word()})["supplier_id"]
+    items = [{"product_id": product["product_id"], "quantity": 12, "unit_cost": 2}]
+    order = site.post("/purchase-orders", {"supplier_id": supplier_id, "items": items})
     page.click("Archive")
-    page.see(f"Archive {product['name']}?", "Still in stock: 3")
+    page.see(f"Archive {product['name']}?", "Still in stock: 3", f"no longer sold or listed: {pack['name']}")
+    page.see(f"Open purchase orders expect these goods: {order['number']}")
     page.click("Archive")
     page.click("Archived products")
     assert site.get(f"/products?sku={product['sku']}")["products"] == []

@@ -80,6 +80,19 @@ def test_a_clerk_books_a_delivery_with_packs_once_although_the_response_is_lost(
     assert [on_hand(site, product) for product in (tea, new, cheese)] == [24, 1, 1750]
 
 
+def test_a_delivery_is_undone_where_it_was_booked(page, site):
+    tea = site.product()
+    page.open("/office#/delivery", width=390)
+    scan(page, tea["barcode"], tea["barcode"])
+    page.wait(lambda: page.field(f"Quantity of {tea['name']}").get_attribute("value") == "2", "both scans")
+    page.click("Save the delivery")
+    page.click("Undo")
+    page.see("Undo what was just recorded?", "Stock: 12 → 10")
+    page.click("Undo")
+    page.see("It is undone.")
+    assert on_hand(site, tea) == 10
+
+
 def test_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(page, site):
     product = site.product()
     page.open("/office#/stock/all")

@@ -203,8 +203,7 @@ export function TallyView({ send, buttons, children }) {
   const end = h(
     "div",
     { class: "scanned-end" },
-    true &&
-      h(SupplierChoice, { value: extras.supplier ?? "", disabled, onChange: (id) => tally.typeExtra("supplier", id) }),
+    h(SupplierChoice, { value: extras.supplier ?? "", disabled, onChange: (id) => tally.typeExtra("supplier", id) }),
     h(
       "label",
       { class: "field" },
