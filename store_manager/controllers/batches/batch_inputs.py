@@ -6,6 +6,7 @@ from typing import Any
 
 from flask_restx import fields as restx
 
+from store_manager.controllers.catalogue.facets import selection_fields
 from store_manager.controllers.catalogue.product_fields import DETAILS, ByLocationField
 from store_manager.controllers.orders.order_inputs import items_field
 from store_manager.controllers.shop.location_fields import LocationField
@@ -189,18 +190,18 @@ PRICE_BATCH = input_of(
     },
     example={"sku": "MOUSE-7", "price": "24.99"},
     others={
-        "category": given_field(Product.column("category"), required=False),
+        **selection_fields(),
         "percent": PercentField(
-            description="By how much the prices of the category change",
+            description="By how much the prices of those products change",
             limits={"minimum": -100, "maximum": 1000},
             example=-20,
         ),
         "cursor": TextField(
-            description="The `next` value of the previous request for the same category",
+            description="The `next` value of the previous request for the same products",
             limits={"minLength": 1, "maxLength": 500},
         ),
         "location": LocationField(
-            "Whose prices change, unless a line names another. By default, a category's change at all"
+            "Whose prices change, unless a line names another. By default, a percentage changes them at all"
         ),
     },
 )

@@ -41,9 +41,10 @@ from store_manager.models.batches import (
     LineOutcome,
 )
 from store_manager.models.locations import ALL, MAIN
+from store_manager.models.shop import CATEGORY
 from store_manager.money import round_amount
 from store_manager.services.access import callers
-from store_manager.services.batches import categories, plain_deliveries, records, steps, waves
+from store_manager.services.batches import plain_deliveries, records, repriced_products, steps, waves
 from store_manager.services.batches.arrived_lines import ArrivedKind, has_arrived
 from store_manager.services.batches.balance_lines import (
     CREDIT,
@@ -72,6 +73,7 @@ from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections import Counter
+    from collections.abc import Mapping
     from datetime import datetime
     from decimal import Decimal
 
@@ -163,7 +165,7 @@ def has_lines(head: BatchLine, lines: list[dict[str, Any]]) -> bool:
 
 
 def reprice(
-    category: str,
+    names: Mapping[str, str],
     percent: Decimal,
     *,
     location: str | None = None,
@@ -174,19 +176,20 @@ def reprice(
     key: IdempotencyKey | None = None,
     preview: bool = False,
 ) -> Batch:
-    """Change the prices of a category by so many per cent, rounded half up; return and raise as `run`.
+    """Change the prices of the products with these names, by facet, by so many per cent; return and raise as `run`.
 
-    One call changes up to `MAX_LINES` products. `head.next_cursor` is the `cursor` of the next call, which needs a key
-    of its own; None after the last one. Without a `location`, the prices of all locations change.
+    Prices are rounded half up. One call changes up to `MAX_LINES` products. `head.next_cursor` is the `cursor` of the
+    next call, which needs a key of its own; None after the last one. Without a `location`, all locations change.
     """
-    digest = _digest_of(reference, note, category, percent, cursor, *filter(None, [location]))
+    selected = names[CATEGORY] if names.keys() == {CATEGORY} else names  # as in the digests of version 1.5.0
+    digest = _digest_of(reference, note, selected, percent, cursor, *filter(None, [location]))
     location = location and locations.resolve_allowed(location, "location")
     head = BatchLine(kind=PRICES, action_id=action_id, reference=reference, note=note, request_digest=digest)
     with context.deadline(LEASE_S):
         recorded = [] if preview else _find_first_call(head, key)
         if recorded:  # the new prices are in the record: those of today may be the new ones already
             return _carry_out(records.read(recorded), key)
-        page = categories.find_page(category, limit=MAX_LINES, cursor=cursor)
+        page = repriced_products.find_page(names, limit=MAX_LINES, cursor=cursor)
         head.next_cursor = page.next
         lines = [_reprice(product, percent, location) for product in page.items]
         batch = Batch(head, _lines_of(lines))

@@ -128,22 +128,39 @@ def test_a_barcode_that_an_earlier_line_releases_is_refused_as_in_the_preview():
     assert [line.outcome for line in batch.lines] == ["changed", "refused"]
 
 
-def test_a_percentage_changes_only_the_category_that_was_named():
+@pytest.mark.parametrize("facet", ["category", "brand", "tag"])
+def test_a_percentage_changes_only_the_name_that_was_given(facet):
     key = shops.new_key()
-    pasta = shops.new_product(category=f"Pâtes {key}", price=Decimal(10))
-    assert len(runs.reprice(f"PATES {key}", Decimal(-20), preview=True).lines) == 1
-    assert not runs.reprice(f"Pâtés {key}", Decimal(-20), preview=True).lines
-    pie = shops.new_product(category=f"Pâtés {key}", price=Decimal(10))
-    runs.reprice(f"pâtes {key}", Decimal(-20))
+
+    def create(name):
+        values = {"tags": ["Other", f"{name} {key}"]} if facet == "tag" else {facet: f"{name} {key}"}
+        return shops.new_product(price=Decimal(10), **values)
+
+    def reprice(name, **options):
+        return runs.reprice({facet: f"{name} {key}"}, Decimal(-20), **options).lines
+
+    pasta = create("Pâtes")
+    assert (len(reprice("PATES", preview=True)), reprice("Pâtés", preview=True)) == (1, [])
+    pie = create("Pâtés")
+    reprice("pâtes")
     assert [products.get(one.product_id).price for one in (pasta, pie)] == [8, 10]
     with pytest.raises(RequestInvalid, match=r"Pâtes .* Pâtés"):
-        runs.reprice(f"PATES {key}", Decimal(-20))
+        reprice("PATES")
+
+
+def test_a_percentage_changes_the_products_that_have_all_given_names(api):
+    key = shops.new_key()
+    owned = ({"brand": key, "supplier": key}, {"brand": key}, {"supplier": key})
+    goods = [shops.new_product(price=Decimal(10), **names) for names in owned]
+    api.call("POST", "/batches/prices", status=207, brand=key, supplier=key, percent=5)
+    assert [products.get(one.product_id).price for one in goods] == [Decimal("10.50"), 10, 10]
 
 
 def test_a_percentage_keeps_the_limit_of_prices():
     yacht = shops.new_product(category=shops.new_key(), price=Decimal(999_999_999))
     for preview in (True, False):
-        assert runs.reprice(yacht.category, Decimal("12.5"), preview=preview).lines[0].outcome == "refused"
+        batch = runs.reprice({"category": yacht.category}, Decimal("12.5"), preview=preview)
+        assert batch.lines[0].outcome == "refused"
     assert products.get(yacht.product_id).price == 999_999_999
 
 

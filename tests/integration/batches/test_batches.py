@@ -160,8 +160,8 @@ def test_a_sale_of_a_category_ends_for_the_prices_that_nobody_else_has_changed(m
     keys = [runs.key_of("prices", shops.new_key()) for _ in range(2)]
     made: list[runs.Batch] = []
     for _ in range(2):  # the second time, everything has its new price
-        first = runs.reprice(category, Decimal(-50), key=keys[0])
-        rest = runs.reprice(category, Decimal(-50), key=keys[1], cursor=first.head.next_cursor)
+        first = runs.reprice({"category": category}, Decimal(-50), key=keys[0])
+        rest = runs.reprice({"category": category}, Decimal(-50), key=keys[1], cursor=first.head.next_cursor)
         made = [first, rest]
         assert [products.get(one.product_id).price for one in sold] == [Decimal(p) for p in ("5.00", "0.50", "1.53")]
     assert (len(made[0].lines), len(made[1].lines), made[1].head.next_cursor) == (2, 1, None)
@@ -279,6 +279,7 @@ def test_a_batch_sent_again_says_so_and_a_malformed_line_is_named_before_anythin
     ("body", "params"),
     [
         ({"lines": [{"sku": "A", "price": 1}], "percent": 5}, ["percent"]),
+        ({"lines": [{"sku": "A", "price": 1}], "tag": "lamps"}, ["tag"]),
         ({"category": "lamps"}, ["percent"]),
         ({}, ["category", "percent"]),
         ({"category": "lamps", "percent": 0.001}, ["percent"]),

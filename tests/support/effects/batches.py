@@ -129,7 +129,8 @@ def prices_of_a_category(shop):
     for category in (shop.word, shop.word, f"{shop.word}b"):
         shop.product(category=category)
     url = f"/products?category={shop.word}"
-    vary = {"category": f"{shop.word}b", "percent": -10, "cursor": shop.send("GET", f"{url}&limit=1")["next"]}
+    names = dict.fromkeys(("category", "brand", "tag", "supplier"), f"{shop.word}b")
+    vary = names | {"percent": -10, "cursor": shop.send("GET", f"{url}&limit=1")["next"]}
     return Call("/batches/prices", {"category": shop.word, "percent": -20}, vary, read=url)
 
 
