@@ -66,6 +66,15 @@ test("generated SKUs are short, plain, free and different", () => {
     { name: "Size", values: ["S", "Extra large"] },
   ];
   const skus = makeSkus("T-shirt à col rond", combine(options), new Set(["TSHIR-ECR-S"]));
-  assert.deepEqual(skus.slice(0, 3), ["TSHIR-ECR-S-2", "TSHIR-ECR-EXT", "TSHIR-GRE-S"]);
+  assert.deepEqual(skus.slice(0, 3), ["TSHI2-ECR-S", "TSHIR-ECR-EXT", "TSHIR-GRE-S"]);
   assert.equal(new Set(skus.filter((sku) => /^[A-Z0-9-]{1,13}$/.test(sku))).size, 10);
+});
+
+test("a style whose name begins like another's keeps the sizes in its SKUs", () => {
+  const shoes = combine([
+    { name: "Colour", values: ["Black"] },
+    { name: "Size", values: ["41", "42"] },
+  ]);
+  const taken = new Set(makeSkus("Running road", shoes, new Set()));
+  assert.deepEqual(makeSkus("Running trail", shoes, taken), ["RUNNI2-BLA-41", "RUNNI2-BLA-42"]);
 });

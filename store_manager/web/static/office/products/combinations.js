@@ -53,19 +53,24 @@ export const keyOf = (options) =>
   );
 
 /**
- * Return a SKU for each combination, such as TSHIRT-NAV-M. None of them is among the taken ones.
+ * Return a SKU for each combination, such as TSHIRT-NAV-M. None of them is among the taken ones: a number
+ * then ends the stem, as in TSHIR2-NAV-M, so that the size stays whole.
  * @param {string} stem @param {Combination[]} combinations @param {Set<string>} taken SKUs in capitals.
  */
 export function makeSkus(stem, combinations, taken) {
   const made = new Set();
   const allEnds = combinations.map((options) => Object.values(options).map((value) => makeSku(value, "").slice(0, 3)));
   const room = MAX_SKU - 1 - Math.max(...allEnds.map((ends) => ends.join("-").length));
-  const start = makeSku(stem, "").slice(0, Math.max(1, room)) || "V";
+  const letters = makeSku(stem, "") || "V";
+  /** @param {string[]} ends @param {string} number */
+  function spell(ends, number) {
+    const start = letters.slice(0, Math.max(1, room - number.length)) + number;
+    return [start, ...ends].filter(Boolean).join("-").slice(0, MAX_SKU);
+  }
   return allEnds.map((ends) => {
-    const usual = [start, ...ends].filter(Boolean).join("-").slice(0, MAX_SKU);
-    let sku = usual;
+    let sku = spell(ends, "");
     for (let number = 2; taken.has(sku) || made.has(sku); number++) {
-      sku = `${usual.slice(0, MAX_SKU - 1 - String(number).length)}-${number}`;
+      sku = spell(ends, String(number));
     }
     made.add(sku);
     return sku;
