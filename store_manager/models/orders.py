@@ -496,7 +496,8 @@ class Order:
         """The number of units of each product, summed over the lines, in their order."""
         demand: dict[UUID, int] = {}
         for line in self.lines:
-            demand[line.product_id] = demand.get(line.product_id, 0) + line.quantity
+            if line.product_id:  # a VOID may have no line
+                demand[line.product_id] = demand.get(line.product_id, 0) + line.quantity
         return demand
 
     @property

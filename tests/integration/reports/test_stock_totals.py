@@ -3,10 +3,11 @@
 from datetime import date, datetime, timedelta
 from decimal import Decimal
 from unittest.mock import Mock
-from uuid import UUID
+from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import product_digests as digest_rows
 from store_manager.dao import products as product_rows
@@ -18,7 +19,10 @@ from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.maintenance.audit.stock_digest import StockDigestCheck
 from store_manager.models import ClosedStockSum, ProductDigest
 from store_manager.models.claims import ResourceState
+from store_manager.models.intents import Scope
+from store_manager.services.documents.intents import Intent
 from store_manager.services.events import watermark
+from store_manager.services.orders import crash_recovery
 from store_manager.services.reports import month_closings, product_digests, top_lines, whole_stock
 from store_manager.services.reports.roll_forward import SHOWN
 from store_manager.services.reports.whole_stock import WholeStock
@@ -215,6 +219,18 @@ def test_the_digest_gives_what_the_tables_do_also_after_later_changes(api, trave
     new_goods(3, cost=1)
     travel.by(seconds=1)
     assert_both_agree()
+
+
+def test_a_sale_that_died_before_its_order_was_written_stops_no_report(api, travel):
+    url = f"{REPORTS}/value?location=all"
+    travel.by(hours=1)
+    with watermark.advancing(timedelta(0)):
+        right = api.get(url)
+    product_digests.catch_up()
+    travel.by(seconds=1)
+    Intent(Scope.PLACING, order_id := uuid4(), clocks.now()).write()
+    assert crash_recovery.finish_placing(order_id, pending_before=clocks.now())
+    assert api.get(url) == right
 
 
 def test_a_wrong_digest_is_found_and_discarded(api, travel):
