@@ -83,7 +83,8 @@ def respond(representation: Representation, content: dict[str, Any]) -> Table:
     columns = sorted(names, key=lambda name: last.index(name) if name in last else -1)
     writer = csv.writer(text)
     writer.writerow(columns)
-    for row in _list_rows(representation.model, representation.rows, content):
+    is_waiting = content.get("complete") is False and content.get(NEXT)  # its zeros would pass for the totals
+    for row in () if is_waiting else _list_rows(representation.model, representation.rows, content):
         writer.writerow(row.get(name) for name in columns)
     response = Table((BYTE_ORDER_MARK + text.getvalue()).encode(), content_type=f"{MEDIA_TYPE}; charset=utf-8")
     response.next_cursor = content.get(NEXT)

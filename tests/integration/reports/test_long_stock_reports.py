@@ -68,8 +68,10 @@ def test_the_roll_forward_goes_on_after_its_request(app, monkeypatch):
     with monkeypatch.context() as hurried:
         hurried.setattr(long_reports, "wait", Mock())
         first = api.call("GET", url)
+        tables = [app.test_client().get(one, headers={"Accept": "text/csv"}) for one in (url, "/stocks/reports/value")]
     may_go_on.set()
     assert pick(first, "closing complete") == ("0.00", False)
+    assert [(len(one.text.splitlines()), "Link" in one.headers) for one in tables] == [(1, True)] * 2, "no row of zeros"
     assert api.call("GET", f"{url}?cursor={first['next']}") == whole
     assert Decimal(whole["closing"]) >= 10
 
