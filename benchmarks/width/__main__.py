@@ -19,13 +19,13 @@ import re
 import time
 from contextlib import ExitStack
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from benchmarks import checkouts, harness
-from benchmarks.shops.store import start_server
-from benchmarks.width import commands, heavy_cases, measurements, operations, pages, snapshots
+from benchmarks.shops.store import ChaosError, start_server
+from benchmarks.width import commands, heavy_cases, measurements, operations, pages, recent_records, snapshots
 from benchmarks.width.clients import Client, Request
 from benchmarks.width.shops import SIZES
 from store_manager.errors import StoreError
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from benchmarks.width.snapshots import Copy
 
 SUBJECTS = ("audit", "backup", "restore", "commands", "reports", "pages", "writes", "operations")
-"""In the order in which they run. The last two change the shop."""
+"""In the order in which they run. The last three change the shop."""
 LONG_SUBJECTS = ("audit", "backup", "restore")
 
 PORT = 5191
@@ -104,10 +104,18 @@ class Run:
 
     def pages(self) -> Iterator[Measurement]:
         """Load the pages."""
+        shop, has_records = self._copy.shop, self._operations.keys() >= recent_records.NEEDED_OPERATIONS
+        further = recent_records.add(self._post, shop) if has_records else {}
         with pages.open_browser(self._client, self._copy.directory) as chrome:
-            for case, address in pages.list_pages(self._copy.checkout, self._copy.shop).items():
+            for case, address in pages.list_pages(self._copy.checkout, shop, further).items():
                 if self._is_chosen(case):
                     yield pages.measure(case, address, chrome, self._client)
+
+    def _post(self, path: str, body: object) -> Any:
+        measurement, response = self._client.measure(path, Request("POST", path, body=body))
+        if response is None:
+            raise ChaosError(f"The pages' records could not be added. POST {path}: {measurement.failure}")
+        return response.json()
 
     def writes(self) -> Iterator[Measurement]:
         """Write 100 lines at a time."""

@@ -19,7 +19,7 @@ from store_manager import vendor
 from tests.support.browser import browsers
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
     from pathlib import Path
 
     from selenium.webdriver import Chrome
@@ -79,8 +79,8 @@ def list_views(checkout: Path) -> Iterator[str]:
     yield from (f"reports/{name}" for name in re.findall(r'\bname: "([\w-]+)"', reports))
 
 
-def list_pages(checkout: Path, shop: Shop) -> dict[str, str]:
-    """Return the address of each page by the name of its case: those of the lists, and those of one record."""
+def list_pages(checkout: Path, shop: Shop, further: Mapping[str, str]) -> dict[str, str]:
+    """Return the address of each page by the name of its case: of the lists, of one record, and `further` routes."""
     routes = {route: route for route in list_views(checkout)}
     routes |= {
         route: route for route in ("purchases/suggestions", "suppliers/bills", "customers/debts", "invoices/waiting")
@@ -97,7 +97,7 @@ def list_pages(checkout: Path, shop: Shop) -> dict[str, str]:
             "transfers": shop.transfer_id,
         }.items()
     }
-    pages = {f"page /office#/{name}": f"/office?lang=en#/{route}" for name, route in routes.items()}
+    pages = {f"page /office#/{name}": f"/office?lang=en#/{route}" for name, route in {**routes, **further}.items()}
     pages["page /counter, first visit"] = "/counter?lang=en"
     return pages | {f"page {path}": f"{path}?lang=en" for path in CONTENTS if path != "/office"}
 

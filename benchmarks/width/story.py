@@ -27,6 +27,7 @@ from benchmarks.width.shops import BRANCH, MAIN, SIZES, TILLS, Shop, Size
 from store_manager import clocks, logs
 from store_manager.app import create_app
 from store_manager.database.connections import connect
+from store_manager.models.products import Product
 from store_manager.services.access import callers
 from store_manager.services.orders import promotion_lines, sales
 from store_manager.services.orders.baskets import Basket, Item
@@ -57,6 +58,7 @@ CLERKS = ("Camille", "Noah", "Priya")
 ADDRESS = {"street": "8 Bank Street", "postcode": "K1P 5N2", "city": "Ottawa", "country": "CA"}
 COLOURS = ("Red", "Green", "Blue", "Black", "White", "Yellow", "Grey")
 THINGS = ("mug", "notebook", "lamp", "scarf", "candle", "basket", "pencil", "towel", "bowl", "puzzle", "apron")
+SEASONS = ("Spring", "Summer", "Fall", "Winter")
 SIZE_NAMES = ("XS", "S", "M", "L", "XL")
 FIRST_NAMES = ("Ada", "Lise", "Omar", "Mei", "Sam", "Noor", "Jean", "Ivy", "Luca", "Tess", "Ravi")
 LAST_NAMES = ("Roy", "Chen", "Haddad", "Gagnon", "Smith", "Singh", "Silva", "Novak", "Okafor", "Berg", "Kim", "Diaz")
@@ -192,6 +194,8 @@ class Story:
             "supplier_sku": f"S{number}",
             "initial_quantity": self._targets[MAIN][number],
         }
+        if hasattr(Product, "brand"):  # older versions have none
+            product |= {"brand": f"Brand {article % self._size.suppliers}", "tags": [SEASONS[article % len(SEASONS)]]}
         if is_variant:
             product |= {"family": name, "options": {"Size": SIZE_NAMES[place]}}
         if number in self._targets[BRANCH]:
