@@ -42,7 +42,7 @@ HALF_STATES = (
         r"/changes \.changes\.(action=CHANGED|details=state: DRAFT|(?!action|details)).* \+1",
         ("RETRY",),
     ),
-    HalfState("A stocktake is booked in part. Its page offers to go on", "book_stocktake"),
+    HalfState("A stocktake is booked in part", "book_stocktake"),
     HalfState("A quote is withdrawn, and the one that replaces it is missing", "save_quote-replacement"),
     HalfState("A product has forgotten a former SKU that another product still has", "change_product-giving_up"),
     HalfState("A new account is only an empty card", "set_account-new", r"/gift-cards/\S+ "),

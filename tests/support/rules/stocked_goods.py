@@ -114,6 +114,7 @@ STOCKED_GOODS = Rule(
     compute=None,
     prepare=add_goods,
     is_used_by=takes_units_without_selling,
+    left_out={"create_reduced_label": "It moves no stock: its quantity is how much may be sold at its price."},
 )
 
 
@@ -205,6 +206,11 @@ def corrected_arrival(goods):
 @adapter("return_to_supplier", is_step=True)
 def return_to_the_supplier(goods):
     return goods.move(f"{goods.half_delivered.url}/returns", {"items": [goods.item]}, sign=-1)
+
+
+@adapter("create_supplier_return")
+def return_without_an_order(goods):
+    return goods.move("/supplier-returns", {"supplier_id": goods.supplier_id, "items": [goods.item]}, sign=-1)
 
 
 @adapter("batch_arrivals", is_step=True)

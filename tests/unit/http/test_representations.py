@@ -178,7 +178,7 @@ def test_a_stock_is_answered_with_what_is_available() -> None:
 
 
 def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
-    sold = product(currency="CAD")
+    sold = product(currency="CAD", low_stock_at=3)
     line = StockLine(sold, Stock(product_id=sold.product_id, on_hand=5, reserved=1))
 
     assert as_json(STOCK_LINE, line) == {
@@ -196,7 +196,8 @@ def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
         "tracked": True,
         "short": 0,
         "sold_ahead": 0,
-        "low_stock_at": None,
+        "low_stock_at": 3,
+        "minimum": 3,
         "value": None,
     }
 
@@ -224,6 +225,8 @@ def test_a_movement_is_answered_the_same_from_the_stock_and_from_the_ledger(mode
         "correction_value": None,
         "written_off": 0,
         "dated_at": "2026-01-01T00:00:00.000Z",
+        "document": None,
+        "expires_on": None,
     }
 
 
@@ -244,6 +247,7 @@ def test_an_order_is_answered_with_its_static_columns_once_and_all_others_in_its
         *("product_id", "sku", "name", "quantity", "unit_price", "total"),
         *("handed_over", "returned", "given_up", "refunded", "line", "discount", "taxes", "payable", "unit_cost"),
         *("card_id", "pack_of", "pack_units", "returned_units", "note", "tracked", "savings", "regular_price"),
+        "reduced_label",
     }
     assert [change["status"] for change in answered["history"]] == ["PENDING", "CONFIRMED"]
     assert not {"reached", "version", "settled", "line", "change_id"} & set(answered)

@@ -83,6 +83,7 @@ def test_no_json_object_gains_or_loses_a_field():
         "promotions_id",
         "payment_methods",
         "quote_days",
+        "bills_exported_from",
         "renamings",
     }
     found["Shop"].remove("sole_set_up_until")  # both are in the column `set_up_until`

@@ -43,7 +43,7 @@ def test_each_upgrade_has_a_later_migration_than_the_one_before_and_a_fact_of_it
     ("pattern", "allowed"),
     [
         (r"(?<!class )\bUpgradeUnfinished\(", {GATE}),
-        (r"\.was_created_after\(", {GATE, PAST}),
+        (r"\.was_created_after\(", {GATE, PAST, "services/shop/minimums.py"}),  # a default, which waits for nothing
         (r"\.list_unrecorded\b", {GATE, "schema/conversion.py"}),
         (r"\bupgrade_from_\d", {GATE, PAST}),
     ],
