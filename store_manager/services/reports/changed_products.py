@@ -53,6 +53,11 @@ def has_expired(position: str) -> bool:
     return listing_rows.moment_of(position) < clocks.now() - MAX_AGE
 
 
+def has_at_least(count: int, *, after: str, until: str) -> bool:
+    """Tell whether there were so many changes between two positions. It reads no order."""
+    return len(intent_rows.list_between(SCOPES, after=after, until=until, limit=count)) == count
+
+
 def find_since(position: str) -> ChangedProducts:
     """Return what may have changed after a position."""
     until = listing_rows.time_of(clocks.now() + clocks.USUAL_SKEW)

@@ -32,7 +32,7 @@ from store_manager.services.reports import changed_products, digest_entries, sto
 from store_manager.services.reports.changed_products import ChangedProducts
 from store_manager.services.reports.digest_entries import Holdings, Label, OpenBooks, Supply
 from store_manager.services.requests import long_reports, throttling
-from store_manager.services.system import leases, upgrades
+from store_manager.services.system import leases, restores, upgrades
 from store_manager.services.valuation.bases import Basis
 
 if TYPE_CHECKING:
@@ -43,8 +43,11 @@ if TYPE_CHECKING:
 INTERVAL_S = 60.0
 
 MAX_CHANGES = 20
-MAX_AGE = timedelta(hours=1)
-"""The job stores the digest again once so many changes or changed products have gathered, or it is this old."""
+"""The job stores the digest again once so many changes or changed products have gathered."""
+
+REST = timedelta(minutes=15)
+MAX_CHANGES_AT_REST = 300
+"""One basket can have 20 products, and a large digest has 14 MB. So only an import or the like ends its rest early."""
 
 REBUILD_AFTER = timedelta(days=1)
 
@@ -69,7 +72,9 @@ class Digest:
         closing_id = next((one.closing_id for one in reversed(closing_rows.list_valid())), None)
         self.has_values = len(self._basis.locations) <= MAX_VALUED_LOCATIONS
         """Whether it has the holdings and the open books."""
-        self.basis = f"{_FORMAT} {self._first_day} {closing_id} {self._basis.describe(self._basis.locations)}"
+        restored_at = restores.find_time()  # a snapshot may have saved the digest later than the stocks
+        settings = self._basis.describe(self._basis.locations)
+        self.basis = f"{_FORMAT} {self._first_day} {closing_id} {restored_at} {settings}"
         self.rows = [] if is_rebuilding else digest_rows.list_all()
         self.position = self._find_position(self.rows)
         """Up to where the stored digest is right; None if it is of no use."""
@@ -200,9 +205,10 @@ def catch_up() -> None:
 
 
 def _is_due(digest: Digest, position: str) -> bool:
-    age = listing_rows.moment_of(position) - listing_rows.moment_of(str(digest.position))
-    has_many_changes = max(digest.changes.count_of_changes, len(digest.changes.all)) >= MAX_CHANGES
-    return age > MAX_AGE or (has_many_changes and age > timedelta(0))
+    stored = str(digest.position)
+    if listing_rows.moment_of(position) - listing_rows.moment_of(stored) < REST:
+        return changed_products.has_at_least(MAX_CHANGES_AT_REST, after=stored, until=position)
+    return max(digest.changes.count_of_changes, len(digest.changes.all)) >= MAX_CHANGES
 
 
 def _store(digest: Digest, state: ProductDigest) -> None:
@@ -216,6 +222,7 @@ def _store(digest: Digest, state: ProductDigest) -> None:
     }
     for shard in range(SHARDS):
         digest_rows.store(state.replace(shard=shard, **{column: texts[shard] for column, texts in packed.items()}))
+        _give_way()
 
 
 def _pack(entries: dict[str, Any]) -> list[str]:

@@ -2,6 +2,7 @@
 
 from datetime import datetime, timedelta
 from decimal import Decimal
+from unittest.mock import Mock
 from uuid import UUID, uuid4
 
 import pytest
@@ -12,6 +13,7 @@ from store_manager.dao import recovery as checkpoint_rows
 from store_manager.dao.listings import time_of
 from store_manager.services.events import watermark
 from store_manager.services.reports import digest_entries, product_digests
+from store_manager.services.system import restores
 from tests.support.plugins.times import at
 from tests.support.shop import shops
 from tests.support.shop.locations import limit_caller
@@ -181,10 +183,42 @@ def test_the_stored_digest_spares_the_reads_and_misses_no_change(api, brand, sto
 
     api.post(f"{order}/costs", {"items": [bought | {"unit_cost": 2}]})
     assert suggested()[1] == ["C", 1, "2.00"]
+    monkeypatch.setattr(product_digests, "MAX_CHANGES", 3)
     travel.by(hours=2)
     store_digest()
     made.clear()
     assert (rows(api, brand, "sort=name"), made, suggested()[1]) == (present, set(), ["C", 1, "2.00"])
+
+
+def test_an_idle_shop_does_not_store_the_digest_again_and_a_selling_one_seldom(
+    api, brand, store_digest, travel, monkeypatch
+):
+    basket = [units(product(brand, 9), 1) for _ in range(3)]
+    store_digest()
+    monkeypatch.setattr(digest_rows, "store", stores := Mock(wraps=digest_rows.store))
+    monkeypatch.setattr(product_digests, "MAX_CHANGES", len(basket))
+
+    def is_stored(**pause):
+        travel.by(**pause)
+        stores.reset_mock()
+        store_digest()
+        return stores.called
+
+    assert not is_stored(hours=5)
+    api.sell(*basket)
+    assert is_stored(minutes=1)
+    api.sell(*basket)
+    assert [is_stored(minutes=1), is_stored(minutes=15)] == [False, True]
+    monkeypatch.setattr(product_digests, "MAX_CHANGES_AT_REST", len(basket))
+    api.post("/batches/prices", {"lines": [{"product_id": one["product_id"], "price": "7.00"} for one in basket]})
+    assert is_stored(minutes=1)
+
+
+def test_a_digest_from_before_a_restore_is_not_used(store_digest, monkeypatch):
+    store_digest()
+    assert product_digests.Digest().position
+    monkeypatch.setattr(restores, "find_time", clocks.now)
+    assert product_digests.Digest().position is None
 
 
 @pytest.mark.usefixtures("during_upgrade")
