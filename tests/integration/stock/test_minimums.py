@@ -101,3 +101,5 @@ def test_a_minimum_of_a_product_or_a_category_is_reordered_but_not_that_of_the_s
 @pytest.mark.usefixtures("during_upgrade")
 def test_minimums_wait_for_the_upgrade(api):
     assert api.call("PATCH", "/shop", status=409, minimum_stock=3)["code"] == "UPGRADE_UNFINISHED"
+    unchanged = {name: api.get("/shop")[name] for name in ("minimum_stock", "category_minimums")}
+    assert api.call("PATCH", "/shop", name="Corner shop", **unchanged)["name"] == "Corner shop"
