@@ -1,9 +1,13 @@
 """A stocktake in the back office, in a real browser."""
 
 import json
+import threading
+from contextlib import contextmanager
 
 from selenium.webdriver import Keys
 
+from store_manager.services.batches import undos
+from store_manager.services.stocktakes import booking
 from tests.support.browser.import_pages import on_hand
 from tests.support.browser.sites import unique_word
 
@@ -16,6 +20,15 @@ def scan(page, *products):
 
 def item(product, quantity):
     return {"product_id": product["product_id"], "quantity": quantity}
+
+
+@contextmanager
+def held_back(monkeypatch, module, name):
+    """Let a function of the server wait until the block ends."""
+    may_go_on, function = threading.Event(), getattr(module, name)
+    monkeypatch.setattr(module, name, lambda *given, **named: may_go_on.wait(60) and function(*given, **named))
+    yield
+    may_go_on.set()
 
 
 def count_window(page, site, tea, mug, stranger):
@@ -46,7 +59,7 @@ def count_window(page, site, tea, mug, stranger):
     return path
 
 
-def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanished(page, site):
+def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanished(page, site, monkeypatch):
     category = unique_word()
     tea, mug, gone, kept = (site.product(quantity, category=category, cost="2.00") for quantity in (62, 2, 4, 3))
     stranger = site.product(5)
@@ -81,7 +94,9 @@ def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanis
     page.see("2 products have stock, and were not counted.")
     page.click("Set what was not counted to zero")
     page.check("stocktake-finish")
-    page.click("Finish stocktake")
+    with held_back(monkeypatch, booking, "book"):
+        page.click("Finish stocktake")
+        page.see("Recording the counts: 0 so far.")
     page.see("3 counts were recorded. 2 changed the stock.", "4 -4 0")
     page.check("stocktake-booked")
     assert [on_hand(site, product) for product in (tea, mug, gone, kept)] == [58, 2, 0, 3]
@@ -91,7 +106,9 @@ def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanis
     page.click("Counted", row="Year end")
     page.click("Undo")
     page.see("Undo this stocktake?")
-    page.click("Undo")
+    with held_back(monkeypatch, undos, "undo"):
+        page.click("Undo")
+        page.see("Undoing…")
     page.see("The stocktake is undone.")
     assert [on_hand(site, product) for product in (tea, gone)] == [60, 4]
 

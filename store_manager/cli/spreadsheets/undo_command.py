@@ -85,7 +85,8 @@ def undo(action_id: UUID | None, search: str | None, *, preview: bool, yes: bool
 
 
 def _list_actions(settings: Settings, text: str, shown: int) -> None:
-    found = list(islice(actions.search(text), shown))
+    with showing_task("Searching the actions"):
+        found = list(islice(actions.search(text), shown))
     for action in found:
         out.print(f"{action.first.batch_id}  {_describe_action(settings, action.first)}{_STATES[action.undone]}")
     out.print("To undo one: store-manager undo ID" if found else "There is no such action.")

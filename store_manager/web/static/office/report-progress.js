@@ -1,32 +1,33 @@
-// Shows how far the store is with the long reports or the backup that the page waits for.
+// Shows how far the store is with the long reports, the backup or the undo that the page waits for.
 
 import { hooks, url } from "../ui/api.js";
 import { h, useLayoutEffect, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 
+/** @typedef {{ percent: number, text: string }} Work */
+
 export function ReportProgress() {
-  const [{ percent, isBackup }, setShown] = useState({ percent: Infinity, isBackup: false });
+  const [shown, setShown] = useState(/** @type {Work | undefined} */ (undefined));
   useLayoutEffect(() => {
-    /** @type {Map<string, number>} */
+    /** @type {Map<string, Work>} */
     const running = new Map();
-    hooks.progress = (address, done) => {
-      if (done === null) {
+    hooks.progress = (address, percent, text) => {
+      if (percent === null) {
         running.delete(address);
       } else {
-        running.set(address, done);
+        const name = address === url("/backup") ? "backup_progress" : "report_progress";
+        running.set(address, { percent, text: text ?? texts("ui")(name, { percent }) });
       }
-      const least = Math.min(...running.values());
-      setShown({ percent: least, isBackup: running.get(url("/backup")) === least });
+      setShown([...running.values()].sort((one, other) => one.percent - other.percent)[0]);
     };
   }, []);
-  if (percent === Infinity) {
+  if (!shown) {
     return null;
   }
-  const text = texts("ui")(isBackup ? "backup_progress" : "report_progress", { percent });
   return h(
     "div",
     { class: "report-progress" },
-    h("p", { role: "status" }, text),
-    h("progress", { "aria-label": text, max: 100, value: percent }),
+    h("p", { role: "status" }, shown.text),
+    h("progress", { "aria-label": shown.text, max: 100, value: shown.percent }),
   );
 }

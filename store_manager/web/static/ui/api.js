@@ -60,7 +60,7 @@ export const hooks = {
   bookAgain: async () => false,
   /** Set by a till. It gets the records of what a call has booked. @type {((texts: string[], customerId?: string) => Promise<void>) | null} */
   keepRecords: null,
-  /** Told how far a long request is, and with null that it has ended. @type {((address: string, percent: number | null) => void) | null} */
+  /** Told how far long work is, and with null that it has ended. By default, it is a report. @type {((address: string, percent: number | null, text?: string) => void) | null} */
   progress: null,
   /** Told the alarm that says why the database does not run, and "" when a call succeeds. @type {(code: string) => void} */
   outage: () => {},

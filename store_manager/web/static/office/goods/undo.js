@@ -1,6 +1,6 @@
 // Undoes one action, such as an import or a delivery. It first shows what that will change, and asks.
 
-import { call } from "../../ui/api.js";
+import { call, hooks } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { decimalInput, number } from "../../ui/formats.js";
 import { isChain, locationName } from "../../ui/locations.js";
@@ -22,15 +22,28 @@ import { showUnits } from "./units.js";
 
 const t = texts("undo");
 
-/** @type {Run} */
-const withoutProgress = (_name, task) => task(() => {});
+/** For a page without a bar of its own. @type {Run} */
+async function runInCorner(name, task) {
+  let percent = 0;
+  /** @type {OnProgress} */
+  const show = ({ done, all, isWaiting }) => {
+    percent = all ? (100 * (done ?? 0)) / all : percent;
+    hooks.progress?.(name, percent, texts("import")(isWaiting ? "waiting" : name));
+  };
+  show({});
+  try {
+    return await task(show);
+  } finally {
+    hooks.progress?.(name, null);
+  }
+}
 
 /**
  * Show what the undo of an action would change, and do it if the person agrees. Return null if not.
  * @param {string} actionId @param {string} title The question. @param {Run} run Shows the progress.
  * @returns {Promise<Outcome | null>}
  */
-export async function askToUndo(actionId, title, run = withoutProgress) {
+export async function askToUndo(actionId, title, run = runInCorner) {
   /** @param {string | null} cursor */
   const optionsOf = (cursor) => ({ path: { action_id: actionId }, query: { cursor }, timeoutMs: BATCH_TIMEOUT_MS });
   const expected = await run("previewing", (onProgress) =>

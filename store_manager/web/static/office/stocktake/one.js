@@ -117,7 +117,7 @@ export function OneStocktake({ stocktake, part: wanted = "", reload }) {
       menu: status === "OPEN" && may("discard_stocktake") && h(Action, { run: discard, class: "danger" }, t("discard")),
     },
     progress.failure && h(Notice, { kind: "bad" }, progress.failure),
-    status === "BOOKING" &&
+    (status === "BOOKING" || (status === "OPEN" && progress.isRunning)) &&
       h(Notice, { kind: "warn" }, t(progress.isRunning ? "booking" : "booking_paused", { count: stocktake.booked })),
     status === "BOOKED" && drawResult(stocktake),
     status !== "OPEN" && hasUnsavedShelf(id) && h(Notice, { kind: "warn" }, t("came_too_late")),
