@@ -29,14 +29,14 @@ from store_manager.dao import changes as change_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.database.connections import connect
 from store_manager.database.queries import prepare
-from store_manager.models import LedgerMovement, Stock
+from store_manager.models import LedgerMovement, ShopVersion, Stock
 from store_manager.models.batches import COUNTS, MAX_LINES, BatchLine
 from store_manager.models.changes import KEPT_DAYS, STOCK, Change
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import HEAD, NO_OPERATION, stock_id_of
 from store_manager.services.indexes import periods
 from store_manager.services.indexes import sales_sums as sums
-from store_manager.services.shop import locations
+from store_manager.services.shop import locations, shop
 from store_manager.services.stock import stock_lists
 from store_manager.settings import load
 
@@ -202,6 +202,16 @@ def _now() -> datetime:
     return datetime.now(UTC).replace(tzinfo=None, microsecond=0)
 
 
+def set_minimum() -> None:
+    """Give an empty shop the minimum stock that older versions have for all products. Its lists need no filling."""
+    if hasattr(ShopVersion, "minimum_stock"):
+        from store_manager.dao import metadata as metadata_rows  # noqa: PLC0415 - the oldest versions have none
+        from store_manager.services.catalogue import low_stock  # noqa: PLC0415
+
+        shop.change({"minimum_stock": MAX_ON_HAND})
+        metadata_rows.record(low_stock.FILLED_FOR, low_stock.describe_filling(shop.read()))
+
+
 def write(products: int, location_count: int, months: int, days_between_deliveries: int) -> None:
     """Write the chain into the keyspace of the settings."""
     logs.configure("ERROR", "console")
@@ -216,6 +226,7 @@ def write(products: int, location_count: int, months: int, days_between_deliveri
     settings = load()
     with closing(connect(settings)) as database:
         database.prepare()
+        set_minimum()
         for code in codes[1:]:
             locations.create({"location": code, "name": code})
         writer = catalogues.Writer(database)

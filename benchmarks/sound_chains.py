@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from unittest.mock import patch
 from uuid import uuid4
 
-from benchmarks.aged_chains import MAX_ON_HAND, write_stocks
+from benchmarks.aged_chains import MAX_ON_HAND, set_minimum, write_stocks
 from benchmarks.catalogues import Writer
 from store_manager import clocks
 from store_manager.dao import chunks
@@ -51,6 +51,7 @@ def write(settings: Settings, product_count: int, location_count: int, months: i
     codes = [MAIN, *(f"shop-{number}" for number in range(1, location_count))]
     with closing(connect(settings)) as database:
         database.prepare()
+        set_minimum()
         for code in codes[1:]:
             locations.create({"location": code, "name": code})
         writer = Writer(database)

@@ -27,6 +27,7 @@ from benchmarks.width.shops import BRANCH, MAIN, SIZES, TILLS, Shop, Size
 from store_manager import clocks, logs
 from store_manager.app import create_app
 from store_manager.database.connections import connect
+from store_manager.models import ShopVersion
 from store_manager.models.products import Product
 from store_manager.services.access import callers
 from store_manager.services.orders import promotion_lines, sales
@@ -46,7 +47,7 @@ if TYPE_CHECKING:
 DAYS = 366
 OPENS_AT, OPEN_FOR = time(9), timedelta(hours=9)
 NIGHTLY_JOBS = ("recovery", "sales-sums", "journal-sums", "closings")
-LAST_JOBS = (*NIGHTLY_JOBS, "valuations", "product-digest")
+LAST_JOBS = (*NIGHTLY_JOBS, "valuations", "product-digest", "minimums")
 """Only the last valuation stays, so the story leaves the others out."""
 
 MAX_LINES = 100
@@ -164,8 +165,15 @@ class Story:
     def _set_up(self, day: date) -> None:
         self._send("POST", "/locations", {"location": BRANCH, "name": "South shop"})
         tills = [{"till": till, "name": till.title(), "location": code} for code, till in TILLS.items()]
-        shop = {"preset": "ontario", "name": "Bank Street Goods", "tax_number": "123456789 RT0001", **ADDRESS}
+        shop = {
+            "preset": "ontario",
+            "name": "Bank Street Goods",
+            "tax_number": "123456789 RT0001",
+            **ADDRESS,
+        }
         self._send("PATCH", "/shop", shop | {"tills": tills, "loyalty": {"points": 1, "per": "1.00"}})
+        if hasattr(ShopVersion, "minimum_stock"):  # older versions always have this one
+            self._send("PATCH", "/shop", {"minimum_stock": 10})
         for number in range(self._size.suppliers):
             supplier = {"name": f"Supplier {number}", "email": f"orders{number}@example.com", "lead_days": LEAD_DAYS}
             self._supplier_ids.append(self._send("POST", "/suppliers", supplier)["supplier_id"])

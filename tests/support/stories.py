@@ -141,7 +141,7 @@ class Shop(Stockroom):
 
     def _receive(self, _location):
         box, to, quantity = self._boxes.pop(0)
-        box.post("arrivals", self.units(quantity))
+        box.post("arrivals", self.units(quantity, already_counted=0))
         self._shelves[to] += quantity
 
     def _take_back(self, _location):

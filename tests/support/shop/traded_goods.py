@@ -192,7 +192,7 @@ class TradedGoods:
         self._tell(Fact(clocks.now().date(), source, "transfers", units, is_in_transit=True))
 
         def arrive():
-            sent.post("arrivals", self._item(units - lost))
+            sent.post("arrivals", self._item(units - lost, already_counted=0))
             sent.post("closing")
             self._move(to, "transfers", units - lost)
             self._tell(Fact(clocks.now().date(), source, "transfers", lost - units, is_in_transit=True))

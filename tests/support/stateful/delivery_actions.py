@@ -33,4 +33,4 @@ def correct_a_cost(machine, number):
 
 @document_action(4, has_lost_goods)
 def find_lost_goods(machine, number):
-    machine.make_step(number, "arrivals", machine.some_of_document(number), "receive")
+    machine.make_step(number, "arrivals", machine.some_arriving(number), "receive")
