@@ -7,14 +7,13 @@ import { Mistake } from "../../ui/errors.js";
 import { decimalInput, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationOptions } from "../../ui/locations.js";
-import { h, useMemo, useState } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { Select } from "../../ui/select.js";
 import { may, shop } from "../../ui/session.js";
-import { language, texts } from "../../ui/texts.js";
+import { texts } from "../../ui/texts.js";
 import { DraftEditor, numberInput, quantityInput, withUnit } from "../consignments/draft.js";
 import { amountOf, itemOf, lastPrices, parseQuantity, quantityOfPacks, withTerms } from "../consignments/lines.js";
 import { nameOf } from "../goods/catalogue.js";
-import { useCatalogue } from "../goods/catalogue-copy.js";
 import { styleField } from "../goods/styles.js";
 import { costLabel, parseCost, unitsInput } from "../goods/units.js";
 import { iconButton } from "../section.js";
@@ -52,16 +51,26 @@ async function readTerms(supplier_id) {
   return { supplier_id, names: [name, ...(former_names ?? [])], paid: lastPrices(purchase_orders) };
 }
 
-/** Return the suppliers that only products name so far. An order adds one. @param {Schema<"Supplier">[]} suppliers */
-function useTypedNames(suppliers) {
-  const products = useCatalogue().data;
-  return useMemo(() => {
-    const known = suppliers.flatMap((one) => [one.name, ...(one.former_names ?? [])]).map(plain);
-    const names = [...new Set(products.flatMap((product) => product.supplier || []))];
-    const byPlainName = new Map(names.map((name) => [plain(name), name]));
-    const typed = [...byPlainName.values()].filter((name) => !known.includes(plain(name)));
-    return may("create_supplier") ? typed.sort((one, other) => one.localeCompare(other, language)) : [];
-  }, [products, suppliers]);
+/** Return the names that products give their suppliers, in alphabetical order. */
+async function listNamesInUse() {
+  /** @type {string[]} */
+  const names = [];
+  /** @type {string | null} */
+  let cursor = null;
+  do {
+    /** @type {Schema<"SupplierNamePage">} */
+    const page = await call("GET", "/suppliers/names", { query: { cursor, limit: 100 } });
+    names.push(...page.suppliers.map((one) => one.name));
+    cursor = page.next;
+  } while (cursor);
+  return names;
+}
+
+/** Return the suppliers that only products name so far. An order adds one. @param {Schema<"Supplier">[]} suppliers @param {boolean} isNew */
+function useTypedNames(suppliers, isNew) {
+  const { data = [] } = useLoad(async () => (isNew && may("create_supplier") ? listNamesInUse() : []), []);
+  const known = new Set(suppliers.flatMap((one) => [one.name, ...(one.former_names ?? [])]).map(plain));
+  return data.filter((name) => !known.has(plain(name)));
 }
 
 /** @param {{ draft?: Schema<"PurchaseOrder">, known?: Schema<"Supplier">[], supplierId?: string | null }} props */
@@ -72,7 +81,7 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   const [location, setLocation] = useState(currentLocation);
   const [lines, setLines] = useState(draft?.items.map(toDraftLine) ?? []);
   const supplier = suppliers.find((one) => one.supplier_id === chosenId);
-  const typedNames = useTypedNames(suppliers);
+  const typedNames = useTypedNames(suppliers, !draft);
   const typedName = typedNames.find((name) => name === chosenId);
   const supplier_id = draft?.supplier_id ?? supplier?.supplier_id;
   const terms = useLoad(() => readTerms(supplier_id), [supplier_id]).data;
