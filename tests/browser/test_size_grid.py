@@ -1,5 +1,6 @@
 """A style is one thing: its grid of sizes by colours, from the order to the labels."""
 
+import pytest
 from selenium.webdriver import Keys
 
 from tests.support.browser.sites import unique_word
@@ -98,3 +99,32 @@ def test_a_supplier_proposes_its_styles_whose_grids_are_ordered_and_received(pag
     page.click("Save the delivery")
     page.click("Print labels")
     page.see("Print 3 labels")
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_style_is_sent_to_a_branch_and_counted_in_its_grid(page, site):
+    family, dresses = make_style(site)
+    navy_s, navy_l = (dresses[name]["product_id"] for name in ("Navy S", "Navy L"))
+    page.open("/office#/transfers/new")
+    page.fill("To", "North")
+    search(page, family)
+    type_in_grid(page, Keys.ENTER, Keys.ENTER, "3")
+    page.see("Stock 4")
+    page.check("grid-transfer")
+    page.click("Save the draft")
+    page.click("Edit the draft")
+    page.see("Save the draft")
+    sent = site.get("/transfers/" + page.driver.current_url.split("/")[-2])["items"]
+    assert [(one["product_id"], one["quantity"]) for one in sent] == [(navy_l, 3)]
+
+    path = "/stocktakes/" + site.post("/stocktakes", {"name": family})["stocktake_id"]
+    page.open("/office#" + path.replace("stocktakes", "stocktake"), width=390)
+    search(page, family)
+    type_in_grid(page, "2", Keys.ENTER, Keys.ENTER, "0", Keys.ENTER)
+    assert "Stock 4" not in page.text()  # a count is blind
+    page.check("grid-stocktake-phone")
+    page.click("Save shelf")
+    page.see("Scan the first product of a shelf")
+    [shelf] = site.get(f"{path}/shelves")["shelves"]
+    counted = site.get(f"{path}/shelves/{shelf['shelf_id']}")["items"]
+    assert {one["product_id"]: one["quantity"] for one in counted} == {navy_s: 2, navy_l: 0}
