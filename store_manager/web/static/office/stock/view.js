@@ -3,7 +3,7 @@
 import { useLocation } from "../../ui/locations.js";
 import { h, useLayoutEffect } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
-import { Expiring } from "../expiry/view.js";
+import { Expiring } from "../expiry/list.js";
 import { StockList } from "./list.js";
 import { OneStock } from "./one.js";
 
