@@ -44,12 +44,14 @@ if TYPE_CHECKING:
 
 BEFORE_THE_ORDERS = (
     *("schema_migrations", "month_closings", *CLOSED),
-    *("recovery_marks", "batches", "changes", "location_sums", "sales_sums", "large_sales_sums"),
+    *("recovery_marks", "bills", "batches", "plain_deliveries", "delivery_corrections"),
+    *("changes", "location_sums", "sales_sums", "large_sales_sums"),
     *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger", "order_addresses"),
 )
 """Each of these tables is read before the tables whose changes it records. All others are read after the orders.
 
 So the copy has all figures of its closings, and all movements and bookings that they have read.
+It has each delivery that a bill names, and the goods of each delivery.
 """
 
 MAX_ROUNDS = 50

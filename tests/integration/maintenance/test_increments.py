@@ -27,6 +27,7 @@ from tests.support import backups, crashes
 from tests.support.database.keyspaces import finish_background_work, spare_keyspace, used
 from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.shop import shops
+from tests.support.shop.bills import Supplier
 from tests.support.shop.invoices import BUYER, ON_ACCOUNT, SELLER, invoice_together, open_account
 from tests.support.shop.ledgers import balance
 from tests.support.shop.sale_items import as_clerk, new_item
@@ -196,15 +197,25 @@ def test_an_empty_increment_is_named_with_the_last_state_and_a_wrong_key_denies_
     assert refuse("").endswith(f"{increment} is not a backup of Store Manager. {unchecked}")
 
 
-def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, settings, cassandra):
+def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, settings, cassandra, app):
     hot, cold = new_product(), new_product()
+    acme = Supplier(api := TillClient(app))
+    mug = acme.goods()
+    acme.receive((mug, 10))
+    bill = acme.bill("F-1", "47.15", *acme.deliveries(), tax="6.15")
     sell(cold, counter)
     chain.save()
     sell(hot, counter)
+    api.call("POST", f"{acme.url_of(bill)}/payment")
+    acme.credit("C-1", "5.00", acme.send_back({"product_id": mug, "quantity": 2}))
+    bought = (acme.deliveries(), acme.balance(), api.call("GET", acme.url_of(bill)))
 
     steps = {"journal", "shifts", "stocks", "orders", "recent changes, round 1"}
 
     def keep_selling(step, _rows):
+        if step == "orders" and step in steps:  # the copy has its stocks already
+            acme.receive((mug, 5))
+            acme.bill("F-2", "20.50", acme.deliveries()[0])
         if step in steps:
             steps.remove(step)
             sell(hot, counter)
@@ -217,3 +228,6 @@ def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, s
         with used(target):
             assert (balance(hot.product_id), balance(cold.product_id)) == ((14, 0), (14, 0))
             assert shifts.current(counter).last_number == 12
+            assert balance(UUID(mug)) == (8, 0)
+            assert (acme.deliveries(), acme.balance(), api.call("GET", acme.url_of(bill))) == bought
+            assert acme.bill("F-1", "1.00", status=409)["code"] == "BILL_EXISTS"
