@@ -43,7 +43,8 @@ def require_suppliers(lines: Sequence[Mapping[str, Any]]) -> None:
             raise field_error(param, "is only for units that are RECEIVED now")
         if supplier_id and supplier_id not in known:
             upgrades.require_finished("The supplier of a delivery")
-            if not supplier_rows.find(supplier_id):
+            supplier = supplier_rows.find(supplier_id)
+            if supplier is None or supplier.alias_of:
                 raise field_error(param, "names no supplier")
             known.add(supplier_id)
 

@@ -15,6 +15,7 @@ import hashlib
 import math
 from collections import Counter
 from dataclasses import dataclass
+from functools import cache
 from itertools import islice
 from typing import TYPE_CHECKING
 
@@ -31,7 +32,7 @@ from store_manager.services.batches import (
     runs,
 )
 from store_manager.services.batches.previews import COMPARED_KINDS
-from store_manager.services.catalogue import products, supplier_matches
+from store_manager.services.catalogue import products, supplier_matches, suppliers
 from store_manager.services.customers import users
 from store_manager.services.orders import imported_sales
 from store_manager.services.requests.idempotency_keys import DELIVERY_KEY
@@ -42,6 +43,7 @@ from store_manager.services.spreadsheets.layout.kinds import COSTS, CUSTOMERS, D
 from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.options import Check, Target
 from store_manager.services.spreadsheets.readers.known_costs import UNUSUAL_COST
+from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
@@ -51,6 +53,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models import BatchLine, Product
+    from store_manager.models.suppliers import Supplier
     from store_manager.services.orders.imported_sales import PastSale
     from store_manager.services.spreadsheets.sheets import Line, Sheet
     from store_manager.settings import Settings
@@ -114,6 +117,7 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
         find_by_name=_find_by_name,
         find_by_supplier_skus=supplier_matches.find_by_supplier_skus,
         recall_matches=supplier_matches.recall,
+        find_supplier=cache(_find_supplier),
         find_customer_name=_find_customer_name,
         has_other_sale=lambda values: _has_other_sale(history_lines.read_sale(read_lines(HISTORY, [values])[0])),
     )
@@ -140,6 +144,10 @@ def _find_by_name(name: str) -> list[Product]:
     except RequestInvalid:  # the name has no word
         return []
     return [product for product in found if normalize_code(product.name) == normalize_code(name)]
+
+
+def _find_supplier(name: str) -> Supplier | None:
+    return suppliers.find_named([name]).get(name) if name and upgrades.is_finished_now() else None
 
 
 def _find_customer_name(email: str | None, phone: str | None) -> str | None:

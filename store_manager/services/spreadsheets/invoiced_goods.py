@@ -337,6 +337,7 @@ class ArrivedReader(DeliveryReader):
         place = StockPlace(product.product_id, row.values.get("location", MAIN))
         if not self._receipts_of(place):
             raise Skip("not_arrived")
+        row.values.pop("supplier_id", None)  # the delivery keeps its supplier
         self._place_by_row[row.number] = place
 
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
     from store_manager.models.stocks import StockPlace
-    from store_manager.models.suppliers import SupplierMatch
+    from store_manager.models.suppliers import Supplier, SupplierMatch
     from store_manager.services.batches.arrived_lines import Receipt
 
 Check = Callable[[str, dict[str, Any]], Iterable[tuple[str, str]]]
@@ -124,6 +124,8 @@ class Target:
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
     find_by_supplier_skus: Callable[[set[str]], list[Product]] = lambda _codes: []
     recall_matches: Callable[[str], dict[str, SupplierMatch]] = lambda _supplier: {}
+    find_supplier: Callable[[str], Supplier | None] = lambda _name: None
+    """Returns the supplier that has or had this name, if a delivery may name one."""
     find_customer_name: Callable[[str | None, str | None], str | None] = lambda _email, _phone: None
     """Returns the name of the customer with this e-mail address or phone, for a row that gives no name."""
     has_other_sale: Callable[[dict[str, Any]], bool] = lambda _values: False

@@ -20,6 +20,7 @@ from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.options import Target
 from store_manager.services.spreadsheets.sending import Sender
 from tests.support.shop import shops
+from tests.support.shop.bills import Supplier
 from tests.support.shop.invoices import BUYER, SELLER, invoicing_shop
 from tests.support.shop.purchasing import held, item, purchase
 from tests.support.shop.sale_items import new_item
@@ -65,6 +66,17 @@ def test_an_invoice_books_once_in_any_format_and_another_seller_has_its_own_numb
     assert held(mug.product_id) == (20, "60.00")
     undo(ago=2)
     assert held(mug.product_id) == (10, "30.00")
+
+
+def test_a_delivery_counts_for_the_supplier_that_its_file_names(book, api):
+    usual, other = Supplier(api), Supplier(api)
+    mug, jug = (shops.new_product(0, name="Mug", supplier=usual.name) for _ in range(2))
+    options = ("--reference", shops.new_key(), "--supplier", other.name.upper(), "--column", "SKU=sku")
+    book(note_of(mug), *options)
+    assert "imported before" in book(note_of(mug), *options)
+    book(invoice_of(mug, seller=other.name).ubl(), "--goods", "arrived")
+    book(invoice_of(jug, amount="30.00", seller=shops.new_key()).ubl())  # a seller that the store doesn't know
+    assert [[one["value"] for one in supplier.deliveries()] for supplier in (usual, other)] == [["30.00"], ["25.00"]]
 
 
 def test_a_delivery_that_was_booked_under_the_bare_number_is_a_question_until_it_is_undone(book, mug, undo):

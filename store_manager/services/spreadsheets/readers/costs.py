@@ -10,6 +10,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.stocks import MovementReason
 from store_manager.money import minor_unit, round_to_step
 from store_manager.services.batches.purchase_lines import COST_STEP
+from store_manager.services.catalogue import suppliers
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question, show_amount
 from store_manager.services.spreadsheets.layout.kinds import COSTS, SUPPLIERS
 from store_manager.services.spreadsheets.layout.questions import assign_columns, names_pieces
@@ -409,10 +410,20 @@ class DeliveryReader(SupplierReader):
         row.values |= {"delta": count, "reason": MovementReason.CORRECTION if count < 0 else MovementReason.RECEIVED}
         if count > 0:
             row.copy("expires_on")
+            self._name_supplier(row, product)
         if (location := self.locations.locate(row)) != MAIN:
             row.put("location", location)
         if self.layout.fields.keys() & COST_FIELDS:
             self._read_unit_cost(row, product, count, size)
+
+    def _name_supplier(self, row: Row, product: Product) -> None:
+        """Give the line the file's supplier, if the store knows it. Otherwise it counts for that of its product.
+
+        A line does not name its product's own supplier, so that an earlier import of the file has had the same lines.
+        """
+        supplier = self.target.find_supplier(self.supplier_of(row))
+        if supplier and not suppliers.has_name(supplier, product.supplier or ""):
+            row.put("supplier_id", str(supplier.supplier_id))
 
     def _read_unit_cost(self, row: Row, product: Product, count: int, size: int) -> None:
         if not self.target.shows_costs:
