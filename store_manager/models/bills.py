@@ -81,7 +81,7 @@ class Match(NamedTuple):
     delivery_id: str
     credit: Decimal | None = None
     is_final: bool = True
-    """False if more credit is expected for the return."""
+    """Whether it ends the return's credit, whatever becomes of other bills: it credits all, or gives the rest up."""
 
 
 class Entry(NamedTuple):

@@ -68,7 +68,7 @@ def match(bill: Bill, named: Iterable[Delivery], *, is_final: bool) -> list[Matc
             raise _taken_error("No more credit is expected for this return", delivery)
         credit = min(left, expected) if bill.kind == BillKind.CREDIT_NOTE else expected
         left -= credit
-        matches.append(Match(delivery.delivery_id, credit, is_final or credit == expected))
+        matches.append(Match(delivery.delivery_id, credit, is_final or credit == delivery.credit))
     return matches
 
 

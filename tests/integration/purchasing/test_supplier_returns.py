@@ -102,6 +102,17 @@ def test_credit_notes_settle_returns_in_parts_and_the_oldest_first(api, travel):
     assert (deducting["difference"], acme.balance()["expected_credit"]) == ("0.00", "0.00")
 
 
+def test_the_part_of_a_void_credit_note_is_expected_again_although_another_has_credited_the_rest(api):
+    acme = Supplier(api)
+    sent = acme.send_back(item(acme.goods(2, "10.00"), 2))
+    mistaken = acme.credit("C-1", "15.00", sent)
+    acme.credit("C-2", "5.00", sent)
+    assert pick(acme.balance(), "expected_credit returns") == ("0.00", [])
+    api.call("DELETE", acme.url_of(mistaken))
+    assert acme.balance()["expected_credit"] == "15.00"
+    assert acme.credit("C-1", "17.25", sent, tax="2.25")["difference"] == "0.00"
+
+
 @pytest.mark.usefixtures("during_upgrade")
 def test_returns_and_bills_wait_for_the_upgrade(api):
     acme = Supplier(api)
