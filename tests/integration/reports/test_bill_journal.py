@@ -9,9 +9,9 @@ from tests.support.shop.bills import Supplier
 from tests.support.shop.purchasing import item
 
 
-def read_debits(api, first, last):
+def read_debits(api, first, last, more="include=stock"):
     debits = Counter()
-    for line in api.call("GET", f"/orders/reports/journal?from={first}&to={last}&include=stock")["lines"]:
+    for line in api.call("GET", f"/orders/reports/journal?from={first}&to={last}&{more}")["lines"]:
         debits[line["account"]] += Decimal(line["debit"]) - Decimal(line["credit"])
     return {account: str(amount) for account, amount in debits.items() if amount}
 
@@ -35,7 +35,15 @@ def test_bills_clear_the_received_goods_and_leave_a_closed_month_as_it_is(api, t
     assert "Bill F-1, Acme & Sons" in exported
     assert "liabilities:payables  -115.00 CAD" in exported
 
-    travel.by(days=40)
+    mistaken = acme.bill("F-2", "11.50", tax="1.50")
+    travel.by(days=2)
+    since_export = f"late_after={clocks.now().isoformat()}Z"
+    travel.by(minutes=1)
+    api.call("DELETE", acme.url_of(mistaken))
+    reversal = {"goods_received": "-10.00", "purchase_tax": "-1.50", "payables": "11.50"}
+    assert read_debits(api, today, today, since_export) == reversal
+
+    travel.by(days=38)
     first_open_day = (today.replace(day=1) + timedelta(31)).replace(day=1)
     api.call("POST", "/journal/closings", month=f"{today:%Y-%m}")
     api.call("DELETE", f"{acme.url_of(bill)}/payment")
