@@ -68,12 +68,20 @@ def test_goods_come_and_go_back_and_their_bill_is_matched_and_paid(page, site, t
     page.resize(390)
     page.check("supplier-phone")
 
+    page.click("Delivery of", row="Without an order")
+    page.click("Correct its costs")
+    page.fill(f"1 \u00d7 {lamp['name']}", "18")
+    page.check("delivery-costs")
+    page.click("Save")
+    page.see("$18.00")
+    page.see_no("Change what was wrong")
+
     page.open(f"/office#/purchases/{order['purchase_order_id']}")
     page.see("$4.50", "Bill F-1041")
     page.check("purchase-order-delivery")
     page.click("Correct its costs")
     assert page.field(f"Right unit cost of {tea['name']}").get_attribute("value") == "4.50"
-    page.fill(f"Right unit cost of {tea['name']}", "5")
+    page.fill(f"Right unit cost of {tea['name']}", "5.20")
     page.click("Save")
     page.see("Correction of costs")
 

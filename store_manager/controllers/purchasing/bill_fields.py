@@ -44,6 +44,12 @@ DELIVERED_ITEM = Representation(
         "unit_cost": UnitCostField(description="What `price_per` units cost, after corrections", **_OR_NULL),
         "freight": CostField(description="Its share of the freight", **_OR_NULL),
         "value": CostField(description="What the units cost, with freight; null if unknown", **_OR_NULL),
+        "is_estimated": FlagField(description="Whether nobody has named its cost", required=True),
+        "movement_id": IdField(
+            description="Of a delivery without a purchase order: the `arrived_as` of a batch that corrects its cost",
+            **_OR_NULL,
+        ),
+        "location": LocationField("Where that movement is; null without one", **_OR_NULL),
     },
 )
 _NAMING_BILL = Representation(
@@ -140,7 +146,8 @@ OWED: Fields = {
     "overdue": CostField(description="The totals of the bills whose due day is over", **_OR_NULL),
     "count": WholeField(description="How many bills and credit notes these are", example=3, required=True),
 }
-OPEN_BILL_PAGE = page_of("OpenBillPage", "bills", OPEN_BILL, totals=OWED)
+_TO_PAY = CostField(description="The totals of all these bills, less their own suppliers' credit notes", **_OR_NULL)
+OPEN_BILL_PAGE = page_of("OpenBillPage", "bills", OPEN_BILL, totals=OWED | {"owed": _TO_PAY})
 BALANCE = Representation(
     "SupplierBalance",
     {

@@ -77,8 +77,7 @@ def _respond(bill: Bill, **options: Any) -> Response:
 def _sum_up(found: list[OpenBill], **more: Any) -> SimpleNamespace:
     today = _today()
     overdue = [bill for bill, _ in found if bill.kind == BillKind.BILL and to_day(bill.due_on) < today]
-    owed = bills.sum_owed(bill for bill, _ in found)
-    return SimpleNamespace(owed=owed, overdue=bills.sum_owed(overdue), count=len(found), **more)
+    return SimpleNamespace(overdue=bills.sum_owed(overdue), count=len(found), **more)
 
 
 @ns.route("")
@@ -99,7 +98,8 @@ class OpenBills(StoreResource):
         end = start + query["limit"]
         found = bills.list_open(due_until=query["due_until"])
         cursor = paging.encode_cursor(str(end)) if end < len(found) else None
-        return answer(fields.OPEN_BILL_PAGE, _sum_up(found, items=found[start:end], next=cursor))
+        owed = bills.sum_to_pay(bill for bill, _ in found)
+        return answer(fields.OPEN_BILL_PAGE, _sum_up(found, owed=owed, items=found[start:end], next=cursor))
 
 
 @of_supplier.route("/<supplier_id>/balance")
@@ -113,7 +113,9 @@ class SupplierBalance(StoreResource):
         suppliers.get(supplier_id)
         returns = deliveries.list_uncredited(supplier_id)
         expected = sum((one.expected_credit for one in returns), ZERO)
-        return answer(fields.BALANCE, _sum_up(bills.list_open(supplier_id), expected_credit=expected, returns=returns))
+        found = bills.list_open(supplier_id)
+        owed = bills.sum_owed(bill for bill, _ in found)
+        return answer(fields.BALANCE, _sum_up(found, owed=owed, expected_credit=expected, returns=returns))
 
 
 @of_supplier.route("/<supplier_id>/deliveries")

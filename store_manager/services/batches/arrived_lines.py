@@ -161,8 +161,8 @@ class ArrivedKind(Kind):
         super().do_all(batch, [line for line in lines if line.outcome != LineOutcome.CHANGED])
 
     def do(self, batch: Batch, line: Line) -> str:
-        """Give the delivery its new cost."""
-        if _outcome_of(line) == LineOutcome.CHANGED:
+        """Give the delivery its new cost. Without an order, a crash may have left that only in the stock."""
+        if _outcome_of(line) == LineOutcome.CHANGED or "value" in (line.after or {}):
             _correct(line, Receipts().find(line), line.after or {}, batch.describe())
         return _outcome_of(line)
 

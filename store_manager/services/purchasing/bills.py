@@ -7,6 +7,7 @@ what its goods cost: a difference is shown, and a correction of costs ends it.
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from dataclasses import dataclass
 from datetime import date, timedelta
 from typing import TYPE_CHECKING, NamedTuple, TypedDict
@@ -370,3 +371,11 @@ def list_supplier_ids() -> list[UUID]:
 def sum_owed(found: Iterable[Bill]) -> Decimal:
     """Return the totals of these bills, less those of the credit notes among them."""
     return sum((bill.total * bill.sign for bill in found), ZERO)
+
+
+def sum_to_pay(found: Iterable[Bill]) -> Decimal:
+    """Return what the shop has to pay for these bills. A credit note lowers only the bills of its own supplier."""
+    by_supplier = defaultdict[UUID, list[Bill]](list)
+    for bill in found:
+        by_supplier[bill.supplier_id].append(bill)
+    return sum((max(sum_owed(own), ZERO) for own in by_supplier.values()), ZERO)

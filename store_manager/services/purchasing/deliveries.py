@@ -66,6 +66,9 @@ class DeliveredItem(NamedTuple):
     name: str | None = None
     unit: str | None = None
     price_per: int = 1
+    movement_id: UUID | None = None
+    location: str | None = None
+    """These two are of a delivery without a purchase order, whose costs are corrected by the movement."""
 
 
 @dataclass(frozen=True)
@@ -149,7 +152,7 @@ def list_of_document(supplier_id: UUID, consignment_id: UUID) -> list[Delivery]:
 
 
 def list_uncredited(supplier_id: UUID) -> list[Delivery]:
-    """Return the returns for which a credit is expected, oldest first. It reads no document that is fully credited."""
+    """Return the returns for which a credit is expected, oldest first. It reads none that one bill has settled."""
     returns_in = Counter(queries.list_keys(scope_of_returns(supplier_id)))
     credited = bill_rows.list_between([supplier_id], Section.CREDIT) if returns_in else []
     settled = {row.position for row in credited if row.matches[0].is_final}
@@ -302,6 +305,8 @@ def _list_plain(rows: Sequence[PlainDelivery]) -> Iterator[Delivery]:
                 line.units,
                 values.get(line.movement_id, line.value),
                 is_estimated=line.is_estimated and line.movement_id not in values,
+                movement_id=line.movement_id,
+                location=line.location,
             )
             for line in lines
             if line.movement_id not in undone

@@ -1,12 +1,14 @@
 """A supplier's deliveries and bills: matching, paying, taking back, and the journal."""
 
 from datetime import timedelta
+from decimal import Decimal
 from uuid import UUID, uuid4
 
 import pytest
 
 from store_manager.app import create_app
 from store_manager.dao import bills as bill_rows
+from store_manager.dao import plain_deliveries as plain_delivery_rows
 from store_manager.maintenance.audit.bills import BillCheck
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.models.bills import Section
@@ -53,15 +55,30 @@ def test_a_delivery_without_an_order_follows_its_batches_its_corrected_cost_and_
     assert pick(delivery, "products value is_estimated") == (3, "51.00", True)
     assert [one["value"] for one in other.deliveries()] == ["3.00"]
 
-    movement_id = api.call("GET", f"/stocks/{mug}/movements")["movements"][0]["movement_id"]
-    acme.receive((mug, 10, {"arrived_as": movement_id, "value": "45.00"}))
+    items_url = f"{acme.url}/deliveries/items?delivery_id={delivery['delivery_id']}"
+    line = api.call("GET", items_url)["deliveries"][0]["items"][0]
+    assert pick(line, "product_id location is_estimated") == (mug, "main", True)
+    acme.receive((mug, 10, {"arrived_as": line["movement_id"], "value": "45.00"}))
     api.call("DELETE", f"/batches/{second['batch_id']}", status=207)
-    (detailed,) = api.call("GET", f"{acme.url}/deliveries/items?delivery_id={delivery['delivery_id']}")["deliveries"]
+    (detailed,) = api.call("GET", items_url)["deliveries"]
     assert pick(detailed, "value is_estimated") == ("45.00", False)
     assert [pick(one, "product_id quantity unit_cost") for one in detailed["items"]] == [(mug, 10, "4.50")]
     assert acme.receive((mug, 1, {"supplier_id": str(uuid4())}), status=400)["errors"][0]["param"].endswith(
         "supplier_id"
     )
+
+
+def test_a_cost_that_has_reached_only_the_stock_reaches_its_delivery_when_it_is_entered_again(api, monkeypatch):
+    acme = Supplier(api)
+    mug = acme.goods()
+    acme.receive((mug, 10))
+    movement_id = api.call("GET", f"/stocks/{mug}/movements")["movements"][0]["movement_id"]
+    corrected = (mug, 10, {"arrived_as": movement_id, "value": "45.00"})
+    with monkeypatch.context() as patch:
+        patch.setattr(plain_delivery_rows, "set_value", lambda *_: None)
+        acme.receive(corrected)
+    acme.receive(corrected)
+    assert pick(acme.deliveries()[0], "value is_estimated") == ("45.00", False)
 
 
 def test_pages_have_each_delivery_and_each_bill_once(api, travel):
@@ -146,6 +163,16 @@ def test_a_bill_is_due_until_it_is_paid_and_a_late_repeat_does_not_pay_it_again(
     assert due() == ["F-1"]
     api.call("PATCH", url, due_on=str(today + timedelta(1)))
     assert (due(), audit(acme)) == ([], [])
+
+
+def test_the_credit_note_of_one_supplier_does_not_lower_what_is_due_to_another(api):
+    acme, other = Supplier(api), Supplier(api)
+    before = Decimal(api.call("GET", "/bills")["owed"])
+    acme.bill("F-1", "100.00")
+    acme.credit("C-1", "10.00")
+    other.credit("C-1", "60.00")
+    assert Decimal(api.call("GET", "/bills")["owed"]) - before == 90
+    assert other.balance()["owed"] == "-60.00"
 
 
 def test_a_wrong_bill_names_its_field(api, today):

@@ -12,7 +12,9 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
 import { showCost, showUnits } from "../goods/units.js";
+import { DialogButton } from "../record.js";
 import { nothing } from "../record-lists.js";
+import { mayCorrect, RightAmounts } from "./costs.js";
 import {
   billName,
   billUrl,
@@ -49,8 +51,11 @@ export const useDeliveries = (supplier_id) =>
 export const readDelivered = async (supplier_id, query) =>
   (await call("GET", "/suppliers/{supplier_id}/deliveries/items", { path: { supplier_id }, query })).deliveries;
 
-/** A row opens the lines of its delivery. @param {{ supplierId: string, rows: Delivery[] | Pages<Delivery>, label: string, empty: string }} props */
-export function DeliveryList({ supplierId, rows, label, empty }) {
+/**
+ * A row opens the lines of its delivery. `onCorrected` is called when these have got other costs.
+ * @param {{ supplierId: string, rows: Delivery[] | Pages<Delivery>, label: string, empty: string, onCorrected?: () => unknown }} props
+ */
+export function DeliveryList({ supplierId, rows, label, empty, onCorrected }) {
   const [opened, setOpened] = useState(/** @type {Delivery | null} */ (null));
   return [
     list({
@@ -71,25 +76,35 @@ export function DeliveryList({ supplierId, rows, label, empty }) {
         { title: t("cost"), place: "figure", isNumber: true, cell: deliveryValue },
       ],
     }),
-    opened && h(DeliveryDialog, { supplierId, delivery: opened, onClose: () => setOpened(null) }),
+    opened && h(DeliveryDialog, { supplierId, delivery: opened, onCorrected, onClose: () => setOpened(null) }),
   ];
 }
 
-/** @param {{ supplierId: string, delivery: Delivery, onClose: () => void }} props */
-function DeliveryDialog({ supplierId, delivery, onClose }) {
+/** @param {{ supplierId: string, delivery: Delivery, onCorrected?: () => unknown, onClose: () => void }} props */
+function DeliveryDialog({ supplierId, delivery, onCorrected, onClose }) {
   const { delivery_id, purchase_order_id, supplier_return_id, number } = delivery;
   const load = useLoad(() => readDelivered(supplierId, { delivery_id }), []);
+  const present = load.data?.[0];
+  const onSaved = () => Promise.all([load.reload(), onCorrected?.()]);
+  const correcting =
+    present &&
+    mayCorrect(present) &&
+    h(DialogButton, {
+      label: texts("purchases")("correct_ARRIVAL"),
+      dialog: (close) => h(RightAmounts, { items: present.items, onSaved, onClose: close }),
+    });
   return h(
     Dialog,
     { title: deliveryName(delivery), closesOutside: true, onClose },
     h("p", { class: "soft" }, deliveryNote(delivery)),
     loaded(load, (found) => found.map(deliveredLines)),
-    delivery.is_estimated && h("p", { class: "soft" }, t("estimated")),
+    present?.is_estimated && h("p", { class: "soft" }, t("estimated")),
     h(
       "div",
       { class: "buttons" },
       purchase_order_id && linkButton(href("purchases", purchase_order_id), texts("purchases")("one", { number })),
       supplier_return_id && linkButton(href("suppliers", "returns", supplier_return_id), t("return_one", { number })),
+      correcting,
       billLinks(supplierId, delivery),
     ),
   );

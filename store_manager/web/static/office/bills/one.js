@@ -93,7 +93,7 @@ export function OneBill({ supplierId, billId }) {
         ],
         figures: figuresOf(bill),
       },
-      columns(matches(bill), [facts(bill), history(bill)]),
+      columns(matches(bill, load.reload), [facts(bill), history(bill)]),
     );
   }
 
@@ -113,8 +113,8 @@ const figuresOf = ({ kind, total, tax, net, due_on, paid_on }) => [
     : kind === "BILL" && { label: t("due_on"), value: date(String(due_on)) },
 ];
 
-/** @param {Bill} bill */
-function matches({ supplier_id, kind, status, deliveries, difference }) {
+/** @param {Bill} bill @param {() => unknown} onCorrected */
+function matches({ supplier_id, kind, status, deliveries, difference }, onCorrected) {
   const title = t(`matches_${kind}`);
   const isShown = difference !== null && status !== "VOID" && (kind === "BILL" || Number(difference) > 0);
   return h(
@@ -122,7 +122,13 @@ function matches({ supplier_id, kind, status, deliveries, difference }) {
     { title },
     isShown && differenceFinding(kind, String(difference)),
     isShown && kind === "BILL" && Number(difference) !== 0 && h("p", { class: "soft" }, t("difference_text")),
-    h(DeliveryList, { supplierId: String(supplier_id), rows: deliveries, label: title, empty: t(`unmatched_${kind}`) }),
+    h(DeliveryList, {
+      supplierId: String(supplier_id),
+      rows: deliveries,
+      label: title,
+      empty: t(`unmatched_${kind}`),
+      onCorrected,
+    }),
   );
 }
 

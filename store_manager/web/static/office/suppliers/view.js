@@ -154,7 +154,8 @@ function OneSupplier({ id }) {
 function Deliveries({ supplierId }) {
   const rows = useFirstRows(useDeliveries(supplierId));
   const label = bills("deliveries");
-  return h(Section, { title: label }, h(DeliveryList, { supplierId, rows, label, empty: bills("no_deliveries") }));
+  const empty = bills("no_deliveries");
+  return h(Section, { title: label }, h(DeliveryList, { supplierId, rows, label, empty, onCorrected: rows.reload }));
 }
 
 /** @param {string} supplierId */
