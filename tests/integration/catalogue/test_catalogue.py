@@ -27,6 +27,7 @@ from store_manager.errors import (
 from store_manager.models import Product
 from store_manager.models.claims import BARCODE, SKU
 from store_manager.services.catalogue import products
+from store_manager.services.catalogue.selections import select
 from store_manager.services.requests import paging
 from store_manager.services.text import normalization
 from store_manager.services.unique_values import claims
@@ -128,7 +129,7 @@ def test_products_are_listed_newest_first_and_a_cursor_goes_on() -> None:
     made = [shops.new_product(category=category).product_id for _ in range(7)]
     seen, cursor = [], None
     while True:
-        page = products.find_page(limit=3, cursor=cursor, category=category)
+        page = products.find_page(limit=3, cursor=cursor, selection=select({"category": category}))
         seen += [product.product_id for product in page.items]
         if page.next is None:
             break
@@ -168,10 +169,10 @@ def test_a_product_moves_between_categories() -> None:
     old, new = shops.new_key(), shops.new_key()
     product = shops.new_product(category=old)
     products.change(product.product_id, {"category": new}, None)
-    assert products.find_page(limit=5, cursor=None, category=old).items == []
-    assert [one.product_id for one in products.find_page(limit=5, cursor=None, category=new).items] == [
-        product.product_id
-    ]
+    assert products.find_page(limit=5, cursor=None, selection=select({"category": old})).items == []
+    assert [
+        one.product_id for one in products.find_page(limit=5, cursor=None, selection=select({"category": new})).items
+    ] == [product.product_id]
 
 
 def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_taken_off(
@@ -189,9 +190,9 @@ def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_
 
     monkeypatch.setattr(index_rows, "remove", come_back_first)
     products.change(product.product_id, {"category": new}, None)
-    assert [one.product_id for one in products.find_page(limit=5, cursor=None, category=old).items] == [
-        product.product_id
-    ]
+    assert [
+        one.product_id for one in products.find_page(limit=5, cursor=None, selection=select({"category": old})).items
+    ] == [product.product_id]
 
 
 def test_a_product_that_a_clock_ahead_took_off_its_category_is_listed_when_it_comes_back(
@@ -205,10 +206,10 @@ def test_a_product_that_a_clock_ahead_took_off_its_category_is_listed_when_it_co
         ahead.setattr(cluster, "timestamp_generator", lambda: stamp() + 60_000_000)
         products.change(product.product_id, {"category": new}, None)
     products.change(product.product_id, {"category": old}, None)
-    assert [one.product_id for one in products.find_page(limit=5, cursor=None, category=old).items] == [
-        product.product_id
-    ]
-    assert products.find_page(limit=5, cursor=None, category=new).items == []
+    assert [
+        one.product_id for one in products.find_page(limit=5, cursor=None, selection=select({"category": old})).items
+    ] == [product.product_id]
+    assert products.find_page(limit=5, cursor=None, selection=select({"category": new})).items == []
 
 
 def test_who_creates_a_product_that_others_have_finished_is_not_told_that_its_sku_was_taken(
@@ -237,7 +238,7 @@ def test_a_search_looks_at_names_and_skus_without_regard_to_case() -> None:
 
 def test_filters_that_no_table_serves_together_are_refused() -> None:
     with pytest.raises(RequestInvalid):
-        products.find_page(limit=5, cursor=None, sku="x", category="y")
+        products.find_page(limit=5, cursor=None, sku="x", selection=select({"category": "y"}))
 
 
 def test_of_many_who_want_one_barcode_one_gets_it_and_the_others_leave_nothing_behind() -> None:
@@ -345,7 +346,7 @@ def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements(
     days = [(first + timedelta(days=number)).date() for number in range(700)]
     run_batch(listing_rows.FACETS.announce.part(scope=scope, day=day, shard=0) for day in days)
     with counted() as used:
-        page = products.find_page(limit=5, cursor=None, category=scope)
+        page = products.find_page(limit=5, cursor=None, selection=select({"category": scope}))
     assert (page.items, page.next) == ([], None)
     assert used.statements < 100
 

@@ -12,6 +12,7 @@ from store_manager.dao import indexes as index_rows
 from store_manager.dao import words as word_rows
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
+from store_manager.services.catalogue.selections import select
 from store_manager.services.customers import users
 from store_manager.services.indexes import search
 from store_manager.services.privacy import erasures
@@ -145,7 +146,7 @@ def test_a_search_within_a_category_finds_only_its_products() -> None:
     wanted = shops.new_product(name=own, category=category)
     shops.new_product(name=own, category="Big toys")
     shops.new_product(category=category)
-    assert search_products(own, category=category) == [wanted.product_id]
+    assert search_products(own, selection=select({"category": category})) == [wanted.product_id]
 
 
 def test_a_search_takes_a_few_statements(cable: tuple[str, UUID]) -> None:

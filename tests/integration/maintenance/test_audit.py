@@ -56,6 +56,7 @@ from store_manager.schema.moves import Migrating
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.services.catalogue import products
+from store_manager.services.catalogue.selections import select
 from store_manager.services.customers import users
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, placing, queries, settling
@@ -890,15 +891,15 @@ def test_products_and_users_that_are_not_listed_are_listed_again() -> None:
     index_rows.remove([listing_rows.USERS.row(listing_rows.ALL, user.user_id, user.created_at)])
     assert len(find_about(product.product_id, user.user_id, by=[Code.LISTING_MISSING])) == 3
     is_mended(product.product_id, user.user_id, code=Code.LISTING_MISSING)
-    assert len(products.find_page(limit=9, cursor=None, category=product.category).items) == 1
+    assert len(products.find_page(limit=9, cursor=None, selection=select({"category": product.category})).items) == 1
 
 
 def test_a_bucket_that_the_directory_does_not_name_is_announced_again(plants: Plants) -> None:
     product = product_in()
     plants.run("DELETE FROM @category_listing_directory WHERE scope = %s", product.category)
-    assert products.find_page(limit=9, cursor=None, category=product.category).items == []
+    assert products.find_page(limit=9, cursor=None, selection=select({"category": product.category})).items == []
     is_mended(product.category, code=Code.BUCKET_UNANNOUNCED)
-    assert len(products.find_page(limit=9, cursor=None, category=product.category).items) == 1
+    assert len(products.find_page(limit=9, cursor=None, selection=select({"category": product.category})).items) == 1
 
 
 @pytest.mark.usefixtures("plants")
@@ -1017,7 +1018,9 @@ def test_what_an_older_release_wrote_is_found_after_the_migrations(
     found = products.find_page(search=name, cursor=None, limit=100).items
     assert {one.product_id for one in found} == {one.product_id for one in made}
     assert [one.user_id for one in users.find_page(search=name, cursor=None, limit=5).items] == [user.user_id]
-    assert len(products.find_page(category="VELO D'ETE ", cursor=None, limit=100).items) == 10 - 1
+    assert (
+        len(products.find_page(selection=select({"category": "VELO D'ETE "}), cursor=None, limit=100).items) == 10 - 1
+    )
     assert len(products.find_page(sku=made[0].sku.upper(), cursor=None, limit=100).items) == 1
     assert find() == []
 
@@ -1041,7 +1044,7 @@ def test_the_claim_and_the_category_row_of_a_text_as_it_was_typed_are_no_fault()
         index_rows.add([listing_rows.FACETS.row("Toys", product.product_id, product.created_at)])
     products.change(moved.product_id, {"sku": shops.new_key(), "category": "Games"}, None)
     products.retire(retired.product_id, None)
-    listed = products.find_page(category="Toys", cursor=None, limit=9).items
+    listed = products.find_page(selection=select({"category": "Toys"}), cursor=None, limit=9).items
     assert [one.product_id for one in listed] == [kept.product_id]
     assert find(Code.CLAIM_DEAD, Code.CLAIM_MISSING, Code.LISTING_DEAD, Code.LISTING_MISSING) == []
 

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from decimal import Decimal
 
+from store_manager.dao import caches
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.schema import own_tables
 from store_manager.schema.migrations import read_migrations
@@ -49,6 +50,7 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
 
         assert synced.returncode == 0, synced.stderr
         assert json.loads(synced.stdout)["applied"] == list(PACKAGED)
+        caches.forget()  # as a server that starts after the upgrade
         [found] = products.find_page(search="kettle", cursor=None, limit=5).items
         assert found.product_id == product.product_id
         [found] = users.find_page(search="gaston", cursor=None, limit=5).items
