@@ -307,10 +307,10 @@ def merge(walks: Sequence[Callable[..., Walk]]) -> Callable[..., Walk]:
     """Return a walk through the entries of several walks, each once, as far as the one that has stopped first."""
 
     def walk_all(*, limit: int, oldest_first: bool = False, **bounds: Any) -> Walk:
-        parts = [one(oldest_first=oldest_first, limit=limit, **bounds) for one in walks]
+        parts = [take(oldest_first=oldest_first, limit=limit, **bounds) for take in walks]
         entries = sorted({entry for part in parts for entry in part.entries}, reverse=not oldest_first)
         if end := (min if oldest_first else max)((part.next for part in parts if part.next), default=None):
-            entries = [one for one in entries if (one.position <= end if oldest_first else one.position >= end)]
+            entries = [kept for kept in entries if (kept.position <= end if oldest_first else kept.position >= end)]
         if len(entries) > limit:
             return Walk(entries[:limit], entries[limit - 1].position)
         return Walk(entries, end)

@@ -258,8 +258,6 @@ SUMS = {
 """The rules of each schema of Swagger. A rule takes an object of a response, and yields what does not add up."""
 
 WITHOUT_TOTAL = {
-    "Margins.margins": "a product with several tags is in several of them, and each cost is rounded apart",
-    "Margins.totals": "it is the total itself",
     "Bill.deliveries": "it may credit only a part of a return",
     "OpenBillPage.bills": "`owed` is that of all pages",
     "MonthClosingWithFigures.taxes": "no amount of a closing includes taxes",
