@@ -28,6 +28,7 @@ def test_a_restored_store_shows_what_its_release_showed_and_goes_on_selling(name
         travel.by(minutes=1)
         clerk = Clerk(client, store)
         clerk.assert_new_indexes_have_old_rows()
+        clerk.assert_low_stock_warns_as_before()
         clerk.assert_batches_are_undone()
         clerk.assert_it_sells_and_takes_back()
         assert find_wrong() == []

@@ -34,6 +34,7 @@ def test_an_upgraded_store_shows_what_its_release_showed_and_goes_on_selling(nam
             travel.by(minutes=1)
             clerk = Clerk(client, store)
             clerk.assert_new_indexes_have_old_rows()
+            clerk.assert_low_stock_warns_as_before()
             clerk.assert_twins_are_told_apart()
             clerk.assert_batches_are_undone()
             clerk.assert_old_orders_go_on()

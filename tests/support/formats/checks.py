@@ -75,6 +75,15 @@ class Clerk:
         if self.has("1.2.0"):
             assert customer in [user["user_id"] for user in self.call("GET", "/users?sort=highest_debt")["users"]]
 
+    def assert_low_stock_warns_as_before(self):
+        """A product without its own minimum has had one of 10."""
+        created = self.call("POST", "/products", sku="FEW", name="Few", price="1")["product_id"]
+        low = {line["product_id"]: line for line in self.call("GET", "/stocks/reports/low-stock?limit=100")["stocks"]}
+        few = self.call("GET", "/stocks/reports/low-stock?below=10&limit=100")["stocks"]
+        plain = {line["product_id"] for line in few if line["low_stock_at"] is None}
+        assert {created} < plain <= low.keys()
+        assert low[created]["minimum"] == 10
+
     def assert_twins_are_told_apart(self):
         if "ABC" not in self._ids:
             return
