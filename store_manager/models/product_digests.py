@@ -33,4 +33,4 @@ class ProductDigest(StoreModel):
     flows = columns.Text()
     holdings = columns.Text()
     books = columns.Text()
-    """These two are empty in a large chain, where they would be too large to store every minute."""
+    """These two are empty in a large chain, where they would be too large to store so often."""
