@@ -31,7 +31,7 @@ _LISTED = prepare(
 _LABELS = ReducedLabel.objects.filter(location=param())
 _INSERT_LABEL = prepare(ReducedLabel.objects.ttl(param()).insert())
 _FIND_LABELS = prepare(_LABELS.filter(code__in=param("codes")))
-_LABELS_AFTER = prepare(_LABELS.filter(code__gt=param("after")).limit(None))
+_LABELS_AFTER = prepare(_LABELS.filter(code__gt=param("after")).only(ReducedLabel.columns_except("uses")).limit(None))
 _ONE_LABEL = _LABELS.filter(code=param()).ttl(param())
 _WITHDRAW = prepare(_ONE_LABEL.update(withdrawn_at=param()))
 _NOTE_USE = prepare(_ONE_LABEL.update(uses__update={param("order_id"): param("units")}))
@@ -91,7 +91,7 @@ def find_labels(location: str, codes: Iterable[str]) -> dict[str, ReducedLabel]:
 
 
 def list_labels(location: str, after: str) -> list[ReducedLabel]:
-    """Return a location's labels whose codes sort after a text.
+    """Return a location's labels whose codes sort after a text, without their `uses`.
 
     Consistency: the read level. Idempotent. Partition: (location).
     """

@@ -42,7 +42,9 @@ NEVER_NOTED = frozenset(
 )
 """These tables only accompany the writes to others, or no backup has them."""
 
-DEFERRABLE = frozenset({"orders", "stocks", "shifts", "journal", "gift_cards", "changes", "webhooks", "store_facts"})
+DEFERRABLE = frozenset(
+    {"orders", "stocks", "shifts", "journal", "gift_cards", "changes", "reduced_labels", "webhooks", "store_facts"}
+)
 """The tables whose notes `deferring` holds back. Every increment looks at these, with or without a note."""
 
 is_enabled = True

@@ -40,7 +40,10 @@ LIMIT_SET, DEBT_PAID, WRITTEN_OFF = "LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"
 """What is done with the account of a customer."""
 
 WITHDRAWN = "WITHDRAWN"
-"""How a quote ends early."""
+"""How a quote or a reduced label ends early."""
+
+REDUCED = "REDUCED"
+"""A reduced label was made. It is listed with the promotions."""
 
 CREDIT_NOTE_WAIVED = "CREDIT_NOTE_WAIVED"
 """An owner has decided that a refund of an order gets no credit note."""
@@ -51,7 +54,7 @@ REOPENED = "REOPENED"
 ACTIONS = (
     *(CREATED, CHANGED, REVOKED, DELETED, LOCKED, UNLOCKED, RECOVERED, CLOSED, PAID_OUT, DRAWER_OPENED),
     *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF, WITHDRAWN, REOPENED),
-    CREDIT_NOTE_WAIVED,
+    *(CREDIT_NOTE_WAIVED, REDUCED),
 )
 """The actions above. Other changes have a status, the kind of a handover or the reason of a movement as theirs."""
 
@@ -85,7 +88,8 @@ class Change(Listing):
         "CREDIT_NOTE_WAIVED; the `reason` of a movement; "
         "CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
         "till, FLOAT, IN, OUT, CLOSED, RECOUNT or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
-        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE; for a quote, CREATED or WITHDRAWN; for closed months, REOPENED",
+        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE; for a quote, CREATED or WITHDRAWN; for a reduced label, REDUCED or "
+        "WITHDRAWN; for closed months, REOPENED",
         example=CHANGED,
     )
     made_by = shown(

@@ -68,3 +68,14 @@ def test_a_grocer_receives_reduces_sells_and_writes_off(page, site, today):
     assert (sale["total"], [flag["kind"] for flag in sale["flags"]]) == ("10.00", ["LABEL_OVERUSED"])
     page.open(f"/office#/sales/{sale['order_id']}")
     page.see("is for 2, and has now sold 3.")
+
+
+def test_a_label_that_is_withdrawn_after_its_scan_stops_the_sale_before_the_payment(page, site):
+    milk = site.product(5, price="4.00")
+    label = site.post("/reduced-labels", {"product_id": milk["product_id"], "price": "2.00", "quantity": 2})
+    open_counter(page)
+    scan(page, label["code"])
+    total_is(page, "$2.00")
+    site.delete(f"/reduced-labels/{label['code']}")
+    page.click("Pay")
+    page.see(f"The reduced label of {milk['name']} has ended.")

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { add, EMPTY, priceBasket, requestOf } from "../../store_manager/web/static/till/basket/basket.js";
+import { add, EMPTY, priceBasket, requestOf, takeOut } from "../../store_manager/web/static/till/basket/basket.js";
 import { Catalogue } from "../../store_manager/web/static/till/catalogue.js";
 import { saleRequestsOf } from "../../store_manager/web/static/till/offline/slips.js";
 
@@ -39,6 +39,14 @@ test("labelled units have their own line and price, and only the others get a pr
       [0, "10.37"],
       [1, "12.74"],
     ],
+  );
+});
+
+test("a kit that is removed leaves the labelled units in the basket", () => {
+  const { lines } = takeOut(fill({ product: MILK }, { product: MILK, label: LABEL }), "milk", 1, NOW);
+  assert.deepEqual(
+    lines.map((line) => line.label),
+    [LABEL],
   );
 });
 

@@ -22,12 +22,14 @@ from store_manager.dao import expiries as expiry_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import FieldError, NotFound, ReferenceInvalid, field_error
+from store_manager.models import changes
 from store_manager.models.expiries import REDUCED_LABELS, ReducedLabel
 from store_manager.models.order_money import Flag, FlagKind, read_pricing
 from store_manager.models.orders import OrderStatus
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.orders.quote_terms import GivenSaving
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
@@ -35,12 +37,13 @@ from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import clean_barcode
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from datetime import date, datetime, tzinfo
     from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.orders import Order, OrderRow
+    from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 _CODE = re.compile(r"R[0-9]{12}")
@@ -100,7 +103,10 @@ def create(wanted: NewLabel, key: IdempotencyKey | None = None) -> ReducedLabel:
     last_day = wanted.valid_until or today
     if not today <= last_day <= today + timedelta(days=MAX_DAYS):
         raise field_error("valid_until", f"must be from today, {today}, to {MAX_DAYS} days later")
-    _check_price(wanted)
+    product = _require_fixed_price(wanted.product_id)
+    present_price = product.at(wanted.location).price_at(clocks.now())
+    if wanted.price >= present_price:
+        raise field_error("price", f"must be less than the present price, {present_price}")
     if sum(is_valid(one, today) for one in stored) >= MAX_VALID:
         raise field_error("location", f"already has {MAX_VALID} valid labels: withdraw some")
     taken = {one.code for one in stored}
@@ -118,20 +124,36 @@ def create(wanted: NewLabel, key: IdempotencyKey | None = None) -> ReducedLabel:
         created_by=callers.caller_name(),
     )
     outcomes.locate(f"/reduced-labels?location={label.location}")
-    expiry_rows.insert_label(label)
+    units = f"{label.quantity} {product.unit or ''}".strip()
+    details = f"code: {label.code}; price: {present_price} -> {label.price}; quantity: {units}; valid_until: {last_day}"
+    listed = _describe(label, label.created_at, changes.REDUCED, product.sku, details)
+    _store(label, listed, expiry_rows.insert_label)
     return label
 
 
-def _check_price(wanted: NewLabel) -> None:
-    product = product_rows.find(wanted.product_id)
+def _require_fixed_price(product_id: UUID) -> Product:
+    product = product_rows.find(product_id)
     if product is None or not is_on_sale(product):
-        problem = FieldError("product_id", f"no such product, or it is retired: {wanted.product_id}")
-        raise ReferenceInvalid(f"There is no product {wanted.product_id}.", [problem])
+        problem = FieldError("product_id", f"no such product, or it is retired: {product_id}")
+        raise ReferenceInvalid(f"There is no product {product_id}.", [problem])
     if product.open_price:
         raise field_error("product_id", f"must have a fixed price: that of {product.sku} is asked at the till")
-    present_price = product.at(wanted.location).price_at(clocks.now())
-    if wanted.price >= present_price:
-        raise field_error("price", f"must be less than the present price, {present_price}")
+    return product
+
+
+def _describe(label: ReducedLabel, at: datetime, action: str, sku: str | None, details: str) -> changes.Change:
+    by = callers.caller_name()
+    return change_log.describe(changes.PROMOTION, label.label_id, at, action, made_by=by, label=sku, details=details)
+
+
+def _store(label: ReducedLabel, listed: changes.Change, write: Callable[[ReducedLabel], None]) -> None:
+    """Write a label, and list that in the activity log."""
+
+    def send() -> bool:
+        write(label)
+        return True  # a plain write is always applied
+
+    change_plans.make(listed, send, location=label.location)
 
 
 def is_valid(label: ReducedLabel, day: date) -> bool:
@@ -162,7 +184,10 @@ def withdraw(location: str, text: str) -> None:
     if label is None:
         raise NotFound(f"The location {location} has no reduced label {code}.")
     if label.withdrawn_at is None:
-        expiry_rows.withdraw_label(label.replace(withdrawn_at=clocks.now()))
+        now, product = clocks.now(), product_rows.find(label.product_id)
+        sku = product.sku if product else None
+        listed = _describe(label, now, changes.WITHDRAWN, sku, f"code: {code}")
+        _store(label.replace(withdrawn_at=now), listed, expiry_rows.withdraw_label)
 
 
 # Labels in a sale

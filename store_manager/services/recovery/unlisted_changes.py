@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager import clocks
 from store_manager.dao import access_keys as access_key_rows
 from store_manager.dao import changes as change_rows
+from store_manager.dao import expiries as expiry_rows
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import month_closings as closing_rows
 from store_manager.dao import orders as order_rows
@@ -26,6 +27,7 @@ from store_manager.models.changes import (
     PRODUCT,
     PROMOTION,
     QUOTE,
+    REDUCED,
     STAFF,
     STOCK,
     TILL,
@@ -124,6 +126,14 @@ def _is_in_location(plan: PlannedChange) -> bool:
     return any(row.made_at == plan.change.at for row in closing_rows.list_all(serial=True))
 
 
+def _is_in_promotion(plan: PlannedChange) -> bool:
+    """Tell whether the settings have the change. One without their version is that of a reduced label."""
+    if plan.shop_version is not None:
+        return _is_in_settings(plan)
+    found = (one for one in expiry_rows.list_labels(plan.location, after="") if one.label_id == plan.key)
+    return any(plan.change.at == (one.created_at if plan.action == REDUCED else one.withdrawn_at) for one in found)
+
+
 def _is_in_row(resource: UniqueResource[Any], plan: PlannedChange) -> bool:
     """Tell whether it is the row's last change, or a later change has listed it, without its details."""
     row = resource.rows.find(plan.key, serial=True)
@@ -135,7 +145,7 @@ _PROOFS: dict[str, Callable[[PlannedChange], bool]] = {
     LOCATION: _is_in_location,
     ORDER: _is_in_order,
     PRODUCT: partial(_is_in_row, PRODUCTS),
-    PROMOTION: _is_in_settings,
+    PROMOTION: _is_in_promotion,
     QUOTE: _is_in_quote,
     STAFF: _is_in_staff,
     TILL: _is_in_shift,

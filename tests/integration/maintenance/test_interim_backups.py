@@ -25,7 +25,7 @@ from store_manager.services.privacy import endings
 from store_manager.services.shop import shop
 from store_manager.services.system import backup_records
 from tests.support import backups
-from tests.support.database.keyspaces import finish_background_work, spare_keyspace
+from tests.support.database.keyspaces import finish_background_work, spare_keyspace, used
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER
@@ -154,6 +154,34 @@ def test_an_interim_increment_has_only_the_changes_and_restores_as_a_full_backup
     assert differences == {}
     with spare_keyspace(database, place.settings, cassandra) as target:
         assert "Audit: 0 wrong" in backups.run(target, "restore", place.folder, "--yes")
+
+
+def test_dates_and_labels_are_restored_and_the_till_brings_back_what_they_have_sold(place, client, cassandra, today):
+    milk, day = str(shops.new_product(0, price=Decimal(10)).product_id), str(today + timedelta(days=3))
+    place.save_regular()
+    for dated in ({"expires_on": day}, {}):
+        client.post(f"/stocks/{milk}/adjustments", json={"delta": 5, "reason": "RECEIVED", **dated})
+    wanted = {"product_id": milk, "price": "4", "quantity": 2, "valid_until": day}
+    item = {
+        "product_id": milk,
+        "quantity": 1,
+        "reduced_label": client.post("/reduced-labels", json=wanted).json["code"],
+    }
+    sale = {"items": [item], "payments": [{"method": "CARD"}]}
+    client.post("/sales", json=sale)
+    assert place.follow().manifest.previous
+    records = client.post("/sales", json=sale, headers=FROM_A_TILL).json["till_records"]
+    assert place.follow() is None
+
+    with spare_keyspace(place.database, place.settings, cassandra) as target, used(target):
+        assert "Audit: 0 wrong" in backups.run(target, "restore", place.folder, "--yes")
+        client.post("/restore/uploads", json={"records": records})
+        client.post("/restore/applications", json={})
+        goods = client.get("/expiring-goods").json["goods"]
+        assert [(one["expires_on"], one["quantity"]) for one in goods] == [(day, 3)]
+        assert client.get("/changes?kind=PROMOTION").json["changes"][0]["action"] == "REDUCED"
+        flags = client.post("/sales", json=sale).json["flags"]
+        assert [(one["kind"], one["actual"]) for one in flags] == [("LABEL_OVERUSED", "3")]
 
 
 def test_no_regular_backup_builds_on_an_interim_one_and_a_damaged_one_is_passed_over(place):

@@ -132,6 +132,37 @@ def test_goods_that_come_back_without_an_order_get_the_price_of_their_label(api,
     assert audits.find_wrong() == []
 
 
+def test_the_activity_log_names_who_made_and_withdrew_a_label(api, reduce, today, monkeypatch):
+    limit_caller(monkeypatch, role="manager")
+    label = reduce(1500, unit="g", price_per=1000, sku=(sku := uuid4().hex))
+    for _ in range(2):
+        api.request("DELETE", f"/reduced-labels/{label['code']}", status=204)
+    listed = [one for one in api.get("/changes?kind=PROMOTION")["changes"] if one["label"] == sku]
+    assert {one["action"]: one["details"] for one in listed} == {
+        "WITHDRAWN": f"code: {label['code']}",
+        "REDUCED": f"code: {label['code']}; price: 10.37 -> 4.00; quantity: 1500 g; valid_until: {today}",
+    }
+    assert [one["by"] for one in listed] == [label["created_by"]] * 2
+
+
+def test_a_label_has_a_price_that_a_till_can_charge(api, reduce):
+    label = reduce(price="4")
+    assert label["price"] == "4.00"
+    refused = api.call("POST", "/reduced-labels", status=400, **plain(label), price="3.999")
+    assert refused["errors"][0]["param"] == "price"
+
+
+def test_a_group_price_reduces_only_the_units_without_a_label(api, reduce):
+    label, user = reduce(), shops.new_user(customer_group="Trade")
+    steps = [{"from": 1, "percent": 10}]
+    api.call("POST", "/promotions", name="Trade", kind="tiers", steps=steps, customer_groups=["Trade"])
+    try:
+        sale = api.sell(plain(label), labelled(label), user_id=str(user.user_id), apply_promotions=True)
+    finally:
+        remove_promotions()
+    assert [line["discount"] for line in sale["lines"]] == ["1.04", "6.37"]
+
+
 def test_an_order_takes_no_label(api, reduce):
     assert api.place(labelled(reduce()), status=400)["errors"][0]["param"] == "items[0].reduced_label"
 

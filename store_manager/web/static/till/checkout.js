@@ -13,7 +13,7 @@ import { texts } from "../ui/texts.js";
 import { mayNeedApproval } from "./approvals.js";
 import { customerOf, isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
-import { requireNoLabel } from "./basket/reduced-labels.js";
+import { requireNoLabel, requireValidLabels } from "./basket/reduced-labels.js";
 import { nameOf } from "./catalogue.js";
 import { serveCustomer } from "./equipment/attach.js";
 import { now } from "./offline/connection.js";
@@ -74,6 +74,9 @@ function followCustomer(cart, user) {
   }
 }
 
+/** Read the reduced labels again if a cart has one. @param {Till} till @param {Till["cart"]} cart */
+const readLabels = (till, cart) => till.isOnline && cart.basket.lines.some((line) => line.label) && till.labels.read();
+
 /** Wait for the scans, settle what is open about the basket, and tell whether to go on. @param {Till} till */
 export async function prepare(till, { needsOwnStock = true } = {}) {
   const { cart } = till;
@@ -96,7 +99,12 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
   const notice = till.totalNotice; // the till may follow new promotions by itself during the check
   const hasGroupPrices = till.promotions.all.some(({ customer_groups }) => customer_groups?.length);
   const reading = till.isOnline && hasGroupPrices ? readCustomer(till, cart) : undefined;
-  const checking = Promise.all([cart.check(), till.isOnline && till.promotions.read(), reading]);
+  const checking = Promise.all([
+    cart.check(),
+    till.isOnline && till.promotions.read(),
+    reading,
+    readLabels(till, cart),
+  ]);
   await awaitBriefly(checking);
   if (cart.shortages.length > 0) {
     await checking; // the clerk is not asked because of an old count
@@ -113,6 +121,7 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
   if (retired) {
     throw new Mistake(t("remove_retired", { name: nameOf(retired.product) }));
   }
+  requireValidLabels(cart.basket, till.labels);
   return !cart.isEmpty && (!needsOwnStock || (await confirmShortages({ till, cart, action: "sell" })));
 }
 
@@ -279,7 +288,8 @@ async function submit(till, content, body) {
     till.sync(); // other baskets may have the same customer
     throw new Mistake(removeCustomer(till, till.cart));
   }
-  await refresh(till);
+  await Promise.all([refresh(till), readLabels(till, till.cart)]);
+  requireValidLabels(till.cart.basket, till.labels);
   if (
     refusal.code === "TOTAL_CHANGED" ||
     refusal.problem.errors?.some(({ param }) => param.startsWith("promotion_codes"))

@@ -166,12 +166,12 @@ export function setQuantity(basket, id, quantity, at) {
 }
 
 /**
- * Take units of a product out of its last lines.
+ * Take units of a product out of its last lines. Those with a reduced label stay, because they are in no kit.
  * @param {Basket} basket @param {string} productId @param {number} units @param {Date} at
  * @returns {Basket}
  */
 export function takeOut(basket, productId, units, at) {
-  const line = basket.lines.filter(({ product }) => product.product_id === productId).at(-1);
+  const line = basket.lines.filter(({ product, label }) => product.product_id === productId && !label).at(-1);
   if (!line || units === 0) {
     return basket;
   }

@@ -3,6 +3,7 @@
 import { sum, toUnits } from "../../shared/amounts.js";
 import { Mistake } from "../../ui/errors.js";
 import { texts } from "../../ui/texts.js";
+import { nameOf } from "../catalogue.js";
 import { divide } from "./shares.js";
 
 /**
@@ -28,6 +29,17 @@ export function savingsOfLabels(lines, places) {
   });
   const amount = sum(saved);
   return amount ? [{ promotionId: REDUCED_LABELS, name: t("reduced_label"), code: null, amount, lines: saved }] : [];
+}
+
+/**
+ * Throw if a label has ended or was withdrawn since its scan, as in a basket that was parked.
+ * @param {Basket} basket @param {Pick<import("../offline/labels-copy.js").LabelsCopy, "find">} labels
+ */
+export function requireValidLabels({ lines }, labels) {
+  const ended = lines.find(({ label }) => label && !labels.find(label.code));
+  if (ended) {
+    throw new Mistake(t("label_ended", { name: nameOf(ended.product) }));
+  }
 }
 
 /** Throw if a basket that is to become an order or a quote has a reduced label. @param {Basket} basket */
