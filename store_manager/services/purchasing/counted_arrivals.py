@@ -3,15 +3,20 @@
 For example, a branch has 1 unit, and 5 come. Staff count 6, and then book the arrival. Only they know whether the count
 included the 5. So the arrival is refused until it says how many of its units were `already_counted`. These units arrive
 at their cost, and leave again as a correction of that count.
+
+An order may be open for months, and counts often find a unit too many. So an old surplus asks only if it could be
+most of the goods.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import ArrivalMayBeCounted, field_error
@@ -29,9 +34,12 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Stock
     from store_manager.services.purchasing.steps import Item, Plan
 
+USUAL_BOOKING_DELAY = timedelta(days=14)
+"""How long goods may be in the shop before somebody books their arrival. An earlier surplus is an old one."""
+
 
 class Surplus(NamedTuple):
-    """The units that counts have added, and that no arrival has explained yet. The time is that of the last count."""
+    """The units that counts have added, and that no arrival has explained yet. The time is when the last were found."""
 
     product_id: UUID
     quantity: int
@@ -60,12 +68,19 @@ def apply(consignment: Consignment, items: Sequence[Item], plan: Plan) -> Plan:
             raise field_error(param, "must not be more than the units that arrive")
         if item.already_counted and item.product_id not in surpluses:
             raise field_error(param, "must be 0: no count since the dispatch has found a surplus of this product")
-    if unanswered := [surplus for key, surplus in surpluses.items() if key not in said]:
+    unanswered = [surplus for key, surplus in surpluses.items() if key not in said and _may_be(surplus, arriving[key])]
+    if unanswered:
         message = (
             "A count since the dispatch found a surplus. Say whether it included these goods; nothing has arrived."
         )
         raise ArrivalMayBeCounted(message, surpluses=list(map(_describe, unanswered)))
     return replace(plan, items=[row.replace(already_counted=said[row.product_id] or None) for row in plan.items])
+
+
+def _may_be(surplus: Surplus, arriving: int) -> bool:
+    """Tell whether a surplus may be these arriving units. A loss in the same count may have made it smaller."""
+    is_recent = surplus.counted_at > clocks.now() - USUAL_BOOKING_DELAY
+    return is_recent or 2 * surplus.quantity > arriving
 
 
 def _describe(surplus: Surplus) -> dict[str, object]:
@@ -86,7 +101,13 @@ def _find_surplus(stock: Stock, since: datetime) -> Surplus | None:
     if last_count and last_count[0].created_at <= since:
         return None
     _, later = later_movements.read(stock.place, since)
-    counts = [movement for movement in later if movement.reason == Action.COUNT and movement.dated_at > since]
-    explained = [movement for movement in later if movement.reason == MovementReason.ALREADY_COUNTED]
-    units = sum(movement.delta - sold_ahead_of(movement) for movement in (*counts, *explained))
-    return Surplus(stock.place.product_id, units, max(count.dated_at for count in counts)) if units > 0 else None
+    units = 0
+    counted_at = since
+    for movement in reversed(later):
+        is_count = movement.reason == Action.COUNT and movement.dated_at > since
+        if is_count or movement.reason == MovementReason.ALREADY_COUNTED:
+            added = movement.delta - sold_ahead_of(movement)
+            units = max(units + added, 0)  # a loss takes from an earlier surplus, but not from a later one
+            if added > 0:
+                counted_at = movement.dated_at
+    return Surplus(stock.place.product_id, units, counted_at) if units else None

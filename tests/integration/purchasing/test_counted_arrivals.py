@@ -63,3 +63,18 @@ def test_a_counted_purchase_is_a_purchase_and_no_surplus_even_if_its_goods_are_s
     assert list_documents(api, tea, "main") == [
         ("ARRIVED", "PURCHASE_ORDER", order.draft["number"], None, "main", "Counted Ltd", False)
     ]
+
+
+def test_an_order_that_is_open_for_months_asks_only_about_a_surplus_that_could_be_its_goods(api, travel):
+    stray, forgotten, after_loss = products = [new_goods(20, "2.00") for _ in range(3)]
+    order = purchase(api, *(item(product, 10, unit_cost="2.00") for product in products)).sent()
+    for product, quantity in ((stray, 21), (forgotten, 29), (after_loss, 10)):
+        count(api, product, quantity, "main")
+    travel.by(days=60)
+    count(api, stray, 21, "main")
+    count(api, after_loss, 20, "main")
+
+    refusal = order.post("arrivals", *(item(product, 10) for product in products), status=409)
+    assert {one["product_id"]: one["quantity"] for one in refusal["surpluses"]} == {forgotten: 9, after_loss: 10}
+    order.post("arrivals", item(stray, 10), *(item(one, 10, already_counted=10) for one in (forgotten, after_loss)))
+    assert [held(product, "main")[0] for product in products] == [31, 29, 20]
