@@ -110,7 +110,8 @@ DIFFERENCE = Representation(
             required=True,
             description="MOVED_BETWEEN_SHELVES: the stock moved between two of its counts. INCLUDES_ARRIVAL: the "
             "counts seem to include goods whose arrival was entered later. In both cases `to` is the possible quantity "
-            "that is nearest to the stock; a new count ends the doubt. BELOW_RESERVED: it needs `allow_short`",
+            "that is nearest to the stock; to end the doubt, correct its shelves with new counts. BELOW_RESERVED: it "
+            "needs `allow_short`",
         ),
         "problem": ProblemField(attribute="line.problem", description="Why it is refused, or not undone", **_OPTIONAL),
         "is_undone": FlagField(description="Whether an undo has taken it back", required=True),
@@ -147,7 +148,10 @@ _ITEM = Input(
             required=True,
             example=12,
         ),
-        "counted_at": TimeField(description="When they were counted. By default now, unless the quantity stays"),
+        "counted_at": TimeField(
+            description=f"When they were counted, at most {shelves.MAX_DAYS_BEFORE_START} days before the start. "
+            "By default now, unless the quantity stays"
+        ),
     },
     example={"product_id": IdField.__schema_example__, "quantity": 12},
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
@@ -27,6 +28,9 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.models.stocktakes import Stocktake
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
+
+MAX_DAYS_BEFORE_START = 7
+"""A list on paper may be older than its stocktake. A much older time could move a loss into another month."""
 
 
 class Item(NamedTuple):
@@ -124,10 +128,14 @@ def _check_items(stocktake: Stocktake, items: Sequence[Item], former: dict[UUID,
     """Return one count for each product, at the time of its latest item. `former` are those that the shelf has."""
     _require_countable(stocktake, items, former)
     now = clocks.now()
+    earliest = stocktake.created_at - timedelta(days=MAX_DAYS_BEFORE_START)
     by_product: dict[UUID, list[Item]] = {}
     for number, item in enumerate(items):
         if item.counted_at and item.counted_at > now + clocks.USUAL_SKEW:
             raise field_error(f"items[{number}].counted_at", "is in the future")
+        if item.counted_at and item.counted_at < earliest:
+            message = f"is over {MAX_DAYS_BEFORE_START} days before the stocktake's start; count this product again"
+            raise field_error(f"items[{number}].counted_at", message)
         by_product.setdefault(item.product_id, []).append(item)
     counted = []
     for product_id, own in by_product.items():

@@ -8,7 +8,7 @@ A batch of counts adds what has moved after a count. Two cases are left in which
 | Goods on their way got their arrival after the count. | too high by all of them | 6 counted, 5 arrive: 6 or 11 |
 
 The result is the possible quantity that is nearest to the stock, so these cases invent no difference. It names them
-as doubts, and a new count ends them.
+as doubts. Correcting all shelves of the product ends them; a further shelf would add to the sum.
 """
 
 from __future__ import annotations

@@ -1,9 +1,11 @@
 """Several people count a stocktake while the shop sells, and a manager books it."""
 
+from datetime import timedelta
 from uuid import uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.services.stocktakes import booking, stocktakes
 from tests.support.crashes import crash_in
 from tests.support.shop.locations import limit_caller
@@ -132,6 +134,14 @@ def test_a_clerk_sees_no_cost_and_corrects_only_their_own_shelf(app, api, catego
         assert ada.post(f"{stocktake.url}/booking").status_code == 403
     finally:
         reopen(app)
+
+
+def test_a_count_may_be_days_older_than_its_stocktake_but_not_weeks(api, category):
+    tea = new_goods(5, category=category)
+    stocktake = Stocktake(api, category=category)
+    recent, old = ((clocks.system_time() - timedelta(days=days)).isoformat() for days in (6, 8))
+    stocktake.count(item(tea, 1, counted_at=recent))
+    assert stocktake.count(item(tea, 1, counted_at=old), status=400)["errors"][0]["param"] == "items[0].counted_at"
 
 
 def test_a_stocktake_without_products_or_counts_changes_nothing(api, category):
