@@ -296,6 +296,38 @@ class StockCopier(TableCopier):
             yield from (row["operation_id"] for row in _read_all(in_slice, (*key, *bounds), ROWS_PER_PAGE))
 
 
+class StocktakeCopier(TableCopier):
+    """Reads the static columns of a stocktake once. Cassandra would repeat them for each of up to 100,000 counts."""
+
+    def __init__(self, model: type[StoreModel], names: Container[str], *, is_owned: bool) -> None:
+        super().__init__(model, names, is_owned=is_owned)
+        own = {name for name, column in self.columns.items() if not column.static}
+        self._rows = TableCopier(model, own | {"version"}, is_owned=is_owned)
+
+    def scan(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
+        """Yield the key and the rows of each stocktake.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table, first their heads.
+        """
+        for head in self._rows.scan_first_rows():
+            key = self._key_of(head.values)
+            yield key, self.find(key)
+
+    def find(self, key: tuple[Any, ...]) -> list[RowCopy]:
+        """Return the rows of a stocktake, all of the same version. Only the first has all static values.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partition: `key`.
+        """
+        for _ in attempts():
+            head = next(self.read(key, size=1), None)
+            rows = self._rows.find(key)
+            if head is None or not rows:
+                return []
+            if head.values.get("version") == rows[0].values.get("version"):
+                return [head, *rows[1:]]
+        raise Contended(f"The stocktake {key[0]} kept changing while it was copied. Try again")
+
+
 def _read_clock_s() -> int:
     return int(clocks.system_time().timestamp())
 

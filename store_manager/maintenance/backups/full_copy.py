@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from store_manager.maintenance.backups.files import Writer
 
 BEFORE_THE_ORDERS = (
-    *("schema_migrations", "month_closings", *CLOSED),
+    *("schema_migrations", "month_closings", *CLOSED, "stocktakes"),
     *("recovery_marks", "bills", "batches", "plain_deliveries", "delivery_corrections"),
     *("changes", "location_sums", "sales_sums", "large_sales_sums"),
     *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger", "order_addresses"),
@@ -51,6 +51,7 @@ BEFORE_THE_ORDERS = (
 """Each of these tables is read before the tables whose changes it records. All others are read after the orders.
 
 So the copy has all figures of its closings, and all movements and bookings that they have read.
+It has each batch and movement that a stocktake has noted as done.
 It has each delivery that a bill names, and the goods of each delivery.
 """
 

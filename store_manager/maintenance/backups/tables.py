@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao.table_copies import StockCopier, TableCopier
+from store_manager.dao.table_copies import StockCopier, StocktakeCopier, TableCopier
 from store_manager.models import (
     MODELS,
     BackupChain,
@@ -44,13 +44,15 @@ The previous release refuses a backup that has them, so a backup leaves them out
 A restore then runs the migrations again. All other new tables and columns stay empty while the gate is closed.
 """
 
+_COPIERS: dict[str, type[TableCopier]] = {"stocks": StockCopier, "stocktakes": StocktakeCopier}
+
 
 def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableCopier]:
     """Return the tables by name, limited to the `present` columns if they are given."""
     models: tuple[type[StoreModel], ...] = (*(model for model in MODELS if model not in LEFT_OUT), SchemaMigration)
     owned = {model.table_name() for model in models if model.__written_by__}
     return {
-        table.name: (StockCopier if table.name == "stocks" else TableCopier)(
+        table.name: _COPIERS.get(table.name, TableCopier)(
             table.model, names, is_owned=table.model.table_name() in owned
         )
         for table in declared_tables(models)

@@ -6,6 +6,8 @@
 
 A request that has no time left, or that dies, leaves the stocktake BOOKING. The next one goes on with the stored lines,
 so it sends the same batch. Each line has the time of its count, so no pause changes the result.
+
+A backup reads a stocktake before its batches. So a restored one may find batches that it has not planned.
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import conditional
 from store_manager.database import context
-from store_manager.errors import StocktakeStateConflict
+from store_manager.errors import KeyReused, StocktakeStateConflict
 from store_manager.models.batches import COUNTS, MAX_LINES, LineOutcome
 from store_manager.models.stocktakes import BookingStage, CountedUnits, StocktakeStatus
 from store_manager.services.access import callers
@@ -53,10 +55,10 @@ def book(stocktake_id: UUID, choices: Choices, version: int | None) -> Stocktake
     reserve_s = (context.remaining_s() or 0.0) * (1 - SHARE_OF_TIME)
     stocktake = _begin(stocktake_id, choices, version)
     while stocktake.status == StocktakeStatus.BOOKING:
-        sums = _run_planned(stocktake) if stocktake.planned else {}
-        if sums is None:
+        progress = _advance(stocktake)
+        if progress is None:
             break
-        changed = stocktakes.change(stocktake, **sums, **_plan_next(stocktake))
+        changed = stocktakes.change(stocktake, **progress)
         stocktake = changed or stocktakes.get(stocktake_id, serial=True)
         if (context.remaining_s() or 0.0) < reserve_s:
             break
@@ -97,17 +99,31 @@ def describe_lines(stocktake: Stocktake, counts: Iterable[CountedUnits], *, allo
     return [{**units._asdict(), "location": stocktake.location, "allow_short": allow_short} for units in counts]
 
 
-def _run_planned(stocktake: Stocktake) -> dict[str, Any] | None:
-    """Run the stored batch, and return the columns that say so. Return None if some lines are still to be done."""
+def _advance(stocktake: Stocktake) -> dict[str, Any] | None:
+    """Run the stored batch, and return the columns of the next step. Return None if some lines are still to be done."""
+    if not stocktake.planned:
+        return _plan_next(stocktake)
+    try:
+        batch = _run_planned(stocktake)
+    except KeyReused:  # after a restore; the stored lines get the next number
+        return _add_outcomes(stocktake, runs.get(key_of_batch(stocktake, stocktake.batches).resource_id))
+    if any(line.outcome == LineOutcome.UNKNOWN for line in batch.lines) and not batch.head.taken_back_at:
+        return None
+    return _add_outcomes(stocktake, batch) | _plan_next(stocktake)
+
+
+def _run_planned(stocktake: Stocktake) -> runs.Batch:
     planned = list(map(CountedUnits._make, stocktake.planned))
     is_zeroing = stocktake.planned_stage == BookingStage.UNCOUNTED  # an order may have reserved units since the plan
     lines = describe_lines(stocktake, planned, allow_short=stocktake.allow_short and not is_zeroing)
     key = key_of_batch(stocktake, stocktake.batches)
     with callers.acting_for(stocktake.ended_by):  # an action is one person's, whoever goes on with it
-        batch = runs.run(COUNTS, lines, reference=stocktake.name, key=key, action_id=stocktake.action_id)
+        return runs.run(COUNTS, lines, reference=stocktake.name, key=key, action_id=stocktake.action_id)
+
+
+def _add_outcomes(stocktake: Stocktake, batch: runs.Batch) -> dict[str, Any]:
+    """Return the columns that say that a batch is done."""
     outcomes = Counter(line.outcome for line in batch.lines)
-    if outcomes[LineOutcome.UNKNOWN] and not batch.head.taken_back_at:
-        return None
     return {
         "batches": stocktake.batches + 1,
         "action_id": batch.head.action_id,
