@@ -86,12 +86,12 @@ def test_shelves_are_counted_without_a_connection_and_booked_with_what_has_vanis
     page.see("Window (50), Back room (10)")
     page.check("stocktake-differences-phone")
     page.resize(1280)
-    page.see("60 -2 58")
+    page.see("60 -2 58", "1 count differs from the stock. Missing: -$4.00. Found: $0.00. Together: -$4.00.")
     assert mug["name"] not in page.text()
     page.check("stocktake-differences")
 
     page.click("Finish stocktake")
-    page.see("2 products have stock, and were not counted.")
+    page.see("2 products have stock, and were not counted.", "That would write off $8.00.")
     page.click("Set what was not counted to zero")
     page.check("stocktake-finish")
     with held_back(monkeypatch, booking, "book"):

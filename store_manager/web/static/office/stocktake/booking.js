@@ -10,8 +10,9 @@ import { texts } from "../../ui/texts.js";
 import { BATCH_TIMEOUT_MS } from "../goods/batches.js";
 import { nameCell } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
-import { isSpared, pathOf, readUncounted } from "./review.js";
+import { isSpared, pathOf, readDifferences, readUncounted } from "./review.js";
 import { hasUnsavedShelf } from "./shelf-draft.js";
+import { describeDifferences, describeZeroed, Total } from "./totals.js";
 
 /** @import { Stocktake } from "./review.js" */
 
@@ -27,6 +28,12 @@ async function findUncounted(stocktake) {
     rows.push(...page.rows);
   }
   return { rows, hasMore: Boolean(page.next) };
+}
+
+/** Return a page of the stocks that a booking may set to zero. @param {Stocktake} stocktake @param {string} [cursor] */
+async function readZeroed(stocktake, cursor) {
+  const { rows, next } = await readUncounted(stocktake, cursor);
+  return { rows: rows.filter((stock) => !isSpared(stock)), next };
 }
 
 /** Return whether to set the uncounted stock to zero, or null to book nothing. @param {Stocktake} stocktake */
@@ -55,17 +62,23 @@ export async function askToBook(stocktake) {
       { title: t("in_stock"), isNumber: true, cell: (stock) => showUnits(stock.quantity, stock) },
     ],
   });
+  const mayZero = hasMore || !rows.every(isSpared);
+  const zeroedValue = h(Total, { read: (cursor) => readZeroed(stocktake, cursor), draw: describeZeroed });
+  const differences = h(Total, { read: (cursor) => readDifferences(stocktake, cursor), draw: describeDifferences });
   const uncounted = [
     h("p", null, h("strong", null, t(hasMore ? "many_uncounted" : "some_uncounted", { count: rows.length }))),
     examples,
     rows.length > MAX_SHOWN && h("p", { class: "soft" }, t("see_uncounted")),
-    (hasMore || !rows.every(isSpared)) && h("label", { class: "check" }, choice, t("zero_uncounted")),
-    h("p", { class: "soft" }, t("zero_hint")),
+    mayZero && h("label", { class: "check" }, choice, t("zero_uncounted")),
+    h("p", { class: "soft" }, mayZero && may("report_margins") && [zeroedValue, " "], t("zero_hint")),
   ];
   const isConfirmed = await confirm({
     title: t("book_question"),
     text: t("book_text", { count: stocktake.shelves }),
-    content: rows.length > 0 ? uncounted : h("p", null, t("all_counted")),
+    content: [
+      may("list_stocktake_differences") && h("p", { role: "status" }, h("strong", null, differences)),
+      rows.length > 0 ? uncounted : h("p", null, t("all_counted")),
+    ],
     cancel: t("count_on"),
     action: t("book"),
   });

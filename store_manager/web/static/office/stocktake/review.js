@@ -14,6 +14,7 @@ import { texts } from "../../ui/texts.js";
 import { explainProblem } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { showChange, showUnits } from "../goods/units.js";
+import { describeDifferences } from "./totals.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Pages } from "../../ui/loading.js" */
@@ -62,18 +63,18 @@ export const shelfList = (stocktake, rows) =>
     ],
   });
 
+/** @param {Stocktake} stocktake @param {string} [cursor] */
+export async function readDifferences(stocktake, cursor) {
+  const options = { path: pathOf(stocktake), query: { cursor, limit: PAGE_SIZE } };
+  const { differences, next } = await call("GET", "/stocktakes/{stocktake_id}/differences", options);
+  return { rows: differences.sort((one, other) => nameOf(one).localeCompare(nameOf(other))), next };
+}
+
 /** @param {{ stocktake: Stocktake, undos: number }} props */
 export function Differences({ stocktake, undos }) {
   const path = pathOf(stocktake);
   const isOpen = stocktake.status === "OPEN";
-  const rows = usePages(
-    async (cursor) => {
-      const options = { path, query: { cursor, limit: PAGE_SIZE } };
-      const { differences, next } = await call("GET", "/stocktakes/{stocktake_id}/differences", options);
-      return { rows: differences.sort((one, other) => nameOf(one).localeCompare(nameOf(other))), next };
-    },
-    [stocktake.version, undos],
-  );
+  const rows = usePages((cursor) => readDifferences(stocktake, cursor), [stocktake.version, undos]);
 
   /** @param {Difference} row */
   function drawCounts(row) {
@@ -96,6 +97,7 @@ export function Differences({ stocktake, undos }) {
     rows,
     wraps: true,
     empty: h(Empty, { title: t("no_difference") }),
+    summary: isOpen && (rows.hasMore ? t("total_at_end") : describeDifferences(rows.data ?? [])),
     keyOf: (row) => String(row.product_id),
     columns: [
       { title: goods("product"), isLong: true, cell: nameOf, note: drawRemarks },
