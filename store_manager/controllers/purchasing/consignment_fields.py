@@ -36,7 +36,7 @@ PRODUCT = {
 ALREADY_COUNTED = {
     "already_counted": WholeField(
         description="How many of these units a count has already added, so that they don't come twice. Needed, also "
-        "as 0, if a count since the dispatch found a surplus",
+        "as 0, if a count since the dispatch found a surplus that may be these goods",
         limits={"minimum": 0, "maximum": MAX_QUANTITY},
         example=0,
     )
