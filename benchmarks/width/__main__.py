@@ -24,7 +24,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from benchmarks import checkouts, harness
-from benchmarks.shops.store import ChaosError, start_server
+from benchmarks.server_processes import ChaosError
+from benchmarks.shops.store import start_server
 from benchmarks.width import commands, heavy_cases, measurements, operations, pages, recent_records, snapshots
 from benchmarks.width.clients import Client, Request
 from benchmarks.width.shops import SIZES
