@@ -79,3 +79,19 @@ def test_a_label_that_is_withdrawn_after_its_scan_stops_the_sale_before_the_paym
     site.delete(f"/reduced-labels/{label['code']}")
     page.click("Pay")
     page.see(f"The reduced label of {milk['name']} has ended.")
+
+
+def test_the_delivery_of_a_purchase_order_takes_a_date(page, site, today):
+    milk, day = site.product(0), str(today + timedelta(days=60))
+    supplier_id = site.post("/suppliers", {"name": f"Dairy {milk['sku']}"})["supplier_id"]
+    items = [{"product_id": milk["product_id"], "quantity": 6, "unit_cost": "1.00"}]
+    order_id = site.post("/purchase-orders", {"supplier_id": supplier_id, "items": items})["purchase_order_id"]
+    site.post(f"/purchase-orders/{order_id}/dispatch")
+    page.open(f"/office#/purchases/{order_id}/receive", width=390)
+    page.fill(f"Quantity of {milk['name']}", "6")
+    page.field("Enter expiry dates").click()
+    page.fill(f"Expiry date of {milk['name']}", day)
+    page.check("order-dates-phone")
+    page.click("Save the delivery")
+    page.see("The goods are in stock.")
+    assert site.get(f"/stocks/{milk['product_id']}/movements")["movements"][0]["expires_on"] == day
