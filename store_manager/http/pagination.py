@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from copy import copy
 from typing import Any
 
 from flask_restx import fields as restx
@@ -69,15 +70,18 @@ def page_of(
     """Return the representation of a page, with its entries under the name `collection`.
 
     In a table, an entry has a row for each item of its list `lines`, if it has one. `totals` are further fields of
-    the page.
+    the page. A table leaves them out, because it joins several pages and would repeat them.
     """
+    totals = {key: copy(field) for key, field in (totals or {}).items()}
+    for field in totals.values():
+        field.is_in_tables = False
     return Representation(
         name,
         {
             collection: restx.List(
                 restx.Nested(entry.model), attribute="items", required=True, description="The entries of this page"
             ),
-            **(totals or {}),
+            **totals,
             NEXT: TextField(
                 description="The cursor of the next page; null on the last page", required=True, nullable=True
             ),

@@ -97,7 +97,6 @@ _WITHOUT_CUSTOMER = WholeField(
     example=12,
     required=True,
 )
-_WITHOUT_CUSTOMER.is_in_tables = False
 BUYERS = page_of("BuyerPage", "buyers", _BUYER, totals={"without_customer": _WITHOUT_CUSTOMER})
 BUYER_QUERY = page_query(
     "BuyerQuery",

@@ -84,7 +84,7 @@ class Scene:
         orders += ["statuses=PENDING,CONFIRMED,PAID&limit=1", "waiting=false&limit=1"]
         plain = """get_session read_catalogue get_product get_photo list_categories list_promotions get_promotion
             list_locations get_location list_stocks get_stock list_stock_locations get_user get_order list_waiting_items
-            get_address remove_address cancel_order give_up_items"""
+            get_address remove_address cancel_order give_up_items list_brands list_tags"""
         return dict.fromkeys(plain.split(), ("",)) | {
             "list_events": [f"after={self.cursor}", f"after={self.cursor}&limit=7"],
             "list_products": ["", "search=QF-1007"],

@@ -46,6 +46,11 @@ pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 FIRST_DAY = datetime(2026, 1, 1, tzinfo=UTC).replace(tzinfo=None)
 
 
+def list_ids_in(category: str) -> list[UUID]:
+    page = products.find_page(limit=5, cursor=None, selection=select({"category": category}))
+    return [product.product_id for product in page.items]
+
+
 def test_a_product_is_read_as_it_was_written() -> None:
     product = shops.new_product(price=Decimal("0.10"), category="toys", description="Été — 夏")
     read = products.get(product.product_id)
@@ -169,10 +174,8 @@ def test_a_product_moves_between_categories() -> None:
     old, new = shops.new_key(), shops.new_key()
     product = shops.new_product(category=old)
     products.change(product.product_id, {"category": new}, None)
-    assert products.find_page(limit=5, cursor=None, selection=select({"category": old})).items == []
-    assert [
-        one.product_id for one in products.find_page(limit=5, cursor=None, selection=select({"category": new})).items
-    ] == [product.product_id]
+    assert list_ids_in(old) == []
+    assert list_ids_in(new) == [product.product_id]
 
 
 def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_taken_off(
@@ -190,9 +193,7 @@ def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_
 
     monkeypatch.setattr(index_rows, "remove", come_back_first)
     products.change(product.product_id, {"category": new}, None)
-    assert [
-        one.product_id for one in products.find_page(limit=5, cursor=None, selection=select({"category": old})).items
-    ] == [product.product_id]
+    assert list_ids_in(old) == [product.product_id]
 
 
 def test_a_product_that_a_clock_ahead_took_off_its_category_is_listed_when_it_comes_back(
@@ -206,10 +207,8 @@ def test_a_product_that_a_clock_ahead_took_off_its_category_is_listed_when_it_co
         ahead.setattr(cluster, "timestamp_generator", lambda: stamp() + 60_000_000)
         products.change(product.product_id, {"category": new}, None)
     products.change(product.product_id, {"category": old}, None)
-    assert [
-        one.product_id for one in products.find_page(limit=5, cursor=None, selection=select({"category": old})).items
-    ] == [product.product_id]
-    assert products.find_page(limit=5, cursor=None, selection=select({"category": new})).items == []
+    assert list_ids_in(old) == [product.product_id]
+    assert list_ids_in(new) == []
 
 
 def test_who_creates_a_product_that_others_have_finished_is_not_told_that_its_sku_was_taken(

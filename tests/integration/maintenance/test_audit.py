@@ -1018,9 +1018,8 @@ def test_what_an_older_release_wrote_is_found_after_the_migrations(
     found = products.find_page(search=name, cursor=None, limit=100).items
     assert {one.product_id for one in found} == {one.product_id for one in made}
     assert [one.user_id for one in users.find_page(search=name, cursor=None, limit=5).items] == [user.user_id]
-    assert (
-        len(products.find_page(selection=select({"category": "VELO D'ETE "}), cursor=None, limit=100).items) == 10 - 1
-    )
+    bicycles = products.find_page(selection=select({"category": "VELO D'ETE "}), cursor=None, limit=100)
+    assert len(bicycles.items) == 10 - 1
     assert len(products.find_page(sku=made[0].sku.upper(), cursor=None, limit=100).items) == 1
     assert find() == []
 

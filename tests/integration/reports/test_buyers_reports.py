@@ -35,6 +35,7 @@ def service(**values):
 
 @pytest.mark.usefixtures("chain")
 def test_a_renamed_supplier_has_its_sales_and_its_purchases_at_each_location(office, travel, monkeypatch):
+    travel.to(datetime(2021, 3, 9, 12))
     old, new, unlisted = (f"{name} {uuid4()}" for name in ("Été", "Hiver", "Nobody"))
     supplier = office.post("/suppliers", {"name": old})["supplier_id"]
     goods = new_item("10.00", supplier=old)
@@ -51,7 +52,6 @@ def test_a_renamed_supplier_has_its_sales_and_its_purchases_at_each_location(off
         url = f"/orders/reports/margins?by=supplier&from=2021-{month}-01&to=2021-{month}-30&location={location}"
         return [pick(row, "name revenue margin purchases") for row in office.get(url)["margins"]]
 
-    travel.to(datetime(2021, 3, 9, 12))
     order, _ = buy(10, "main"), buy(3, NORTH)
     office.call("PATCH", f"/suppliers/{supplier}", name=new)
     office.sell(service(supplier=old.upper()), one(service(supplier=new), quantity=2))
