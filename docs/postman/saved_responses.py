@@ -112,7 +112,7 @@ def _shorten_json(recorded: Recorded) -> tuple[str, str]:
     else:
         shown = _cut_lists(whole, MAX_LIST_LENGTH)
         remark = "" if shown == whole else "long lists are cut"
-    return json.dumps(_replace_fields(shown, STAND_INS), indent=2, ensure_ascii=False), remark
+    return json.dumps(_replace_fields(shown, STAND_INS), ensure_ascii=False), remark  # Postman indents it
 
 
 def _shorten_file(recorded: Recorded, media_type: str) -> tuple[str, str]:
