@@ -6,8 +6,10 @@ batch contains. Only the first version of an imported product's stock comes from
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Protocol
+from itertools import batched
+from typing import TYPE_CHECKING, Any, Protocol
 from uuid import UUID, uuid4
 
 from cassandra.query import UNSET_VALUE
@@ -37,6 +39,8 @@ if TYPE_CHECKING:
 
 MAX_KEYS = 100
 """How many balances or operations one statement reads."""
+_COUNTS_AT_ONCE = 10
+"""A statement reads each of its versions in each of its stocks, so up to the square of this many rows."""
 
 _HEAD_KEY = {"kind": HEAD, "sequence": 0, "operation_id": NO_OPERATION}
 _HEAD = Stock.objects.filter(product_id=param(), **_HEAD_KEY)
@@ -63,12 +67,18 @@ _DELETE_OPERATION = prepare(_OPERATION.delete())
 
 _MOVEMENTS = StockMovement.objects.filter(product_id=param(), kind=MOVEMENT)
 _FIND_MOVEMENT = prepare(_MOVEMENTS.filter(sequence=param()))
+_FIND_MOVEMENTS = prepare(
+    StockMovement.objects.filter(product_id__in=param("ids"), kind=MOVEMENT, sequence__in=param("versions"))
+)
 _LIST_MOVEMENTS = prepare(_MOVEMENTS.filter(sequence__gt=param("after"), sequence__lt=param("before")).limit(param()))
 _INSERT_MOVEMENT = prepare(StockMovement.objects.insert())
 _DELETE_MOVEMENTS = prepare(_MOVEMENTS.filter(sequence__lte=param("last")).delete())
 
 _LEDGER = LedgerMovement.objects.filter(product_id=param(), span=param())
 _FIND_OLD_MOVEMENT = prepare(_LEDGER.filter(sequence=param()))
+_FIND_OLD_MOVEMENTS = prepare(
+    LedgerMovement.objects.filter(product_id__in=param("ids"), span=param(), sequence__in=param("versions"))
+)
 _LIST_OLD_MOVEMENTS = prepare(_LEDGER.filter(sequence__lt=param("before")).limit(param()))
 _INSERT_OLD_MOVEMENT = prepare(LedgerMovement.objects.insert())
 
@@ -157,6 +167,26 @@ def find_movement(stock_id: StockId, version: int) -> StockMovement | LedgerMove
     """
     recent = _FIND_MOVEMENT.one(product_id=stock_id, sequence=version, level=conditional.SERIAL)
     return recent or _FIND_OLD_MOVEMENT.one(product_id=stock_id, span=version // LEDGER_SPAN, sequence=version)
+
+
+def find_last_counts(stocks: Iterable[Stock]) -> dict[StockId, StockMovement | LedgerMovement]:
+    """Return the movement of each stock's last count. It is missing if it has moved to the ledger meanwhile.
+
+    Consistency: the read level. Idempotent. Partitions: each (product_id) or (product_id, span), ten a statement.
+    """
+    counted = sorted((stock for stock in stocks if stock.counted), key=lambda stock: stock.counted)
+    by_span = defaultdict[int | None, list[Stock]](list)
+    for stock in counted:
+        is_archived = stock.counted <= stock.drained
+        by_span[stock.counted // LEDGER_SPAN if is_archived else None].append(stock)
+    found: dict[StockId, StockMovement | LedgerMovement] = {}
+    for span, of_span in by_span.items():
+        for some in batched(of_span, _COUNTS_AT_ONCE, strict=False):
+            wanted = {stock.stock_id: stock.counted for stock in some}
+            keys: dict[str, Any] = {"ids": list(wanted), "versions": sorted(set(wanted.values()))}
+            rows = _FIND_MOVEMENTS.all(**keys) if span is None else _FIND_OLD_MOVEMENTS.all(span=span, **keys)
+            found |= {row.product_id: row for row in rows if row.sequence == wanted[row.product_id]}
+    return found
 
 
 def commit(before: Stock | None, after: Stock, changes: list[StockChange], copied: LedgerCopy | None = None) -> bool:

@@ -89,17 +89,16 @@ def _describe(surplus: Surplus) -> dict[str, object]:
 
 
 def _find_surpluses(product_ids: Iterable[UUID], location: str, since: datetime) -> dict[UUID, Surplus]:
-    """Return the surpluses that were counted after a time. Only a stock that has moved since then costs statements."""
+    """Return the surpluses that were counted after a time. Only a stock with such a count is read by itself."""
     stocks = balances.find_many(product_ids, location).values()
     moved = [stock for stock in stocks if stock.counted and stock.updated_at > since]
-    found = (surplus for _, surplus in parallel.read_each(lambda stock: _find_surplus(stock, since), moved))
+    counted_before = {key for key, count in stock_rows.find_last_counts(moved).items() if count.created_at <= since}
+    counted_since = [stock for stock in moved if stock.stock_id not in counted_before]
+    found = (surplus for _, surplus in parallel.read_each(lambda stock: _find_surplus(stock, since), counted_since))
     return {surplus.product_id: surplus for surplus in found if surplus}
 
 
 def _find_surplus(stock: Stock, since: datetime) -> Surplus | None:
-    last_count = stock_rows.list_movements(stock, before=stock.counted + 1, limit=1)
-    if last_count and last_count[0].created_at <= since:
-        return None
     _, later = later_movements.read(stock.place, since)
     units = 0
     counted_at = since

@@ -1009,7 +1009,9 @@ def test_what_an_older_release_wrote_is_found_after_the_migrations(
         made = [shops.new_product(name=name, sku=shops.new_key(), category="Vélo d'été") for _ in range(10)]
         with pytest.raises(EmailTaken):
             shops.new_user(email=user.email)
-    products.retire(made.pop().product_id, None)
+    retired_id = made.pop().product_id
+    products.retire(retired_id, None)
+    index_rows.remove(products._rows_of_retired(products.PRODUCTS.read(retired_id)))  # nor did it list the retired ones
     erasures.erase(deleted.user_id, None)
     plants.run("TRUNCATE @search_terms")
     plants.run("DELETE FROM @schema_migrations WHERE book = 'store'")
@@ -1020,6 +1022,7 @@ def test_what_an_older_release_wrote_is_found_after_the_migrations(
     assert [one.user_id for one in users.find_page(search=name, cursor=None, limit=5).items] == [user.user_id]
     bicycles = products.find_page(selection=select({"category": "VELO D'ETE "}), cursor=None, limit=100)
     assert len(bicycles.items) == 10 - 1
+    assert [one.product_id for one in products.find_retired(cursor=None, limit=5).items] == [retired_id]
     assert len(products.find_page(sku=made[0].sku.upper(), cursor=None, limit=100).items) == 1
     assert find() == []
 

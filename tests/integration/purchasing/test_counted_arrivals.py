@@ -1,9 +1,12 @@
 """Goods that were counted before their arrival was booked are added once."""
 
 from datetime import timedelta
+from uuid import UUID
 
 import pytest
 
+from store_manager.dao import stocks as stock_rows
+from tests.support.shop import shops
 from tests.support.shop.purchasing import held, item, new_goods, new_supplier, purchase, transfer
 from tests.support.shop.sale_items import pick
 from tests.support.shop.stock_api import Stockroom
@@ -78,3 +81,12 @@ def test_an_order_that_is_open_for_months_asks_only_about_a_surplus_that_could_b
     assert {one["product_id"]: one["quantity"] for one in refusal["surpluses"]} == {forgotten: 9, after_loss: 10}
     order.post("arrivals", item(stray, 10), *(item(one, 10, already_counted=10) for one in (forgotten, after_loss)))
     assert [held(product, "main")[0] for product in products] == [31, 29, 20]
+
+
+def test_the_last_counts_are_read_together_also_from_the_ledger(api, monkeypatch):
+    archived, once, twice = products = [UUID(new_goods(units, "2.00")) for units in (20, 30, 40)]
+    count(api, str(twice), 43, "main")
+    shops.drain(monkeypatch, archived)
+
+    counts = stock_rows.find_last_counts(stock_rows.find_many(products).values())
+    assert {key: movement.delta for key, movement in counts.items()} == {archived: 20, once: 30, twice: 3}
