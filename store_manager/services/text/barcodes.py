@@ -13,6 +13,8 @@ FORM = re.compile(r"[A-Za-z]*[0-9][0-9A-Za-z]*")
 _GTIN = re.compile(r"[0-9]{8}|[0-9]{12,14}")
 _UPC_E = re.compile(r"0{6}([01][0-9]{7})")
 _UPC_A = re.compile(r"00([01][0-9]{11})")
+_ISBN_10 = re.compile(r"(?:0000)?([0-9]{9}[0-9X])")
+_ISBN_13 = re.compile(r"0(978[0-9]{10})")
 _GS1_LABELS = (
     re.compile(r"^(?:00[0-9]{18}|1[1-7][0-9]{6})*01([0-9]{14})"),  # GS1 element strings, as a scanner sends them
     re.compile(r"\(01\)([0-9]{14})"),  # as they are printed
@@ -56,13 +58,27 @@ def _is_whole(groups: list[str]) -> bool:
 def list_codes_of_scan(text: str) -> list[str]:
     """Return the normalized forms of the barcodes that a scan may mean, first that of exactly these characters.
 
-    The others are the GTIN in a GS1 label or before an add-on, and the long or short form of a UPC.
+    The others are the GTIN in a GS1 label or before an add-on, and the long or short form of a UPC or an ISBN.
     """
     code = clean_barcode(text)
     inside = [] if is_gtin(code) else [found[1] for carrier in _CARRIERS if (found := carrier.search(code))]
     codes = [normalize_barcode(one) for one in (text, *filter(is_gtin, inside))]
-    others = [normalize_barcode(form) for one in codes for form in _other_upc_forms(one)]
+    others = [normalize_barcode(form) for one in codes for form in (*_other_upc_forms(one), *_other_isbn_forms(one))]
     return list(dict.fromkeys(codes + others))
+
+
+def _other_isbn_forms(normalized: str) -> list[str]:
+    """Return the ISBN-13 of an ISBN-10, or the reverse. An ISBN that begins with 979 has no short form."""
+    if (short := _ISBN_10.fullmatch(normalized)) and _build_isbn_10(short[1][:9]) == short[1]:
+        return [code for check in "0123456789" if is_gtin(code := f"978{short[1][:9]}{check}")]
+    if (long := _ISBN_13.fullmatch(normalized)) and is_gtin(long[1]):
+        return [_build_isbn_10(long[1][3:12])]
+    return []
+
+
+def _build_isbn_10(digits: str) -> str:
+    weighted = sum(int(digit) * weight for weight, digit in enumerate(digits, start=1))
+    return digits + "0123456789X"[weighted % 11]
 
 
 def _other_upc_forms(normalized: str) -> list[str]:

@@ -24,7 +24,14 @@ def test_each_rule_of_upc_e_works_in_both_directions(short, long):
     assert list_codes_of_scan(long)[:2] == [long.zfill(14), short.zfill(14)]
 
 
-@pytest.mark.parametrize("scan", ["04252615", "0100042100005265", "978030640615851299"])
+@pytest.mark.parametrize(("short", "long"), [("0-306-40615-2", "9780306406157"), ("080442957x", "9780804429573")])
+def test_either_form_of_an_isbn_means_the_other_too(short, long):
+    assert list_codes_of_scan(short) == [normalize_barcode(short), normalize_barcode(long)]
+    assert list_codes_of_scan(long) == [normalize_barcode(long), normalize_barcode(short)]
+    assert normalize_barcode(short) in list_codes_of_scan(f"{long}51299")
+
+
+@pytest.mark.parametrize("scan", ["04252615", "0100042100005265", "978030640615851299", "0306406153", "9780306406158"])
 def test_nothing_is_guessed_from_a_wrong_check_digit(scan):
     assert list_codes_of_scan(scan) == [normalize_barcode(scan)]
 

@@ -76,6 +76,21 @@ function otherUpcForms(identity) {
   return forms.map((form) => form + long[11]).filter((form) => expand(form) === long);
 }
 
+/** @param {string} digits */
+function buildIsbn10(digits) {
+  const weighted = [...digits].reduce((total, digit, place) => total + Number(digit) * (place + 1), 0);
+  return digits + "0123456789X"[weighted % 11];
+}
+
+/** Return the ISBN-13 of an ISBN-10, or the reverse. @param {string} identity */
+function otherIsbnForms(identity) {
+  const short = /^(?:0000)?(\d{9}[\dX])$/.exec(identity)?.[1];
+  if (short && buildIsbn10(short.slice(0, 9)) === short) {
+    return [..."0123456789"].map((check) => `978${short.slice(0, 9)}${check}`).filter(isGtin);
+  }
+  return /^0978\d{10}$/.test(identity) && isGtin(identity) ? [buildIsbn10(identity.slice(4, 13))] : [];
+}
+
 /**
  * Return the identities of the barcodes that a scan may mean, first that of exactly these characters.
  * @param {string} text
@@ -84,7 +99,8 @@ export function identitiesOfScan(text) {
   const code = cleanBarcode(text);
   const inside = isGtin(code) ? [] : CARRIERS.map((carrier) => carrier.exec(code)?.[1] ?? "").filter(isGtin);
   const identities = [code, ...inside].map(identityOfBarcode);
-  return [...new Set([...identities, ...identities.flatMap(otherUpcForms).map(identityOfBarcode)])];
+  const others = identities.flatMap((identity) => [...otherUpcForms(identity), ...otherIsbnForms(identity)]);
+  return [...new Set([...identities, ...others.map(identityOfBarcode)])];
 }
 
 /**
