@@ -60,6 +60,17 @@ def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
     page.check("product-list-phone")
 
 
+def test_a_style_with_a_missing_size_is_low_only_if_that_size_has_a_minimum(page, site):
+    word = unique_word()
+    for style, minimum in (("Coat", 0), ("Dress", 2)):
+        for size, units in (("S", 9), ("L", None)):
+            site.product(units, family=f"{style} {word}", options={"Size": size}, category=word, low_stock_at=minimum)
+    page.open(f"/office#/products?category={word}")
+    page.see("Low 9")
+    assert "Low 9" in page.row(f"Dress {word}")
+    assert "Low" not in page.row(f"Coat {word}")
+
+
 def test_a_list_works_by_keys_and_is_found_again_as_it_was_left(page, site):
     word, run = unique_word(), page.driver.execute_script
     lines = [{"name": f"Ink {number} {word}", "sku": f"{word}-{number}", "price": number} for number in range(1, 61)]

@@ -6,7 +6,7 @@ import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { salePriceOf } from "../goods/catalogue.js";
 import { showPrice, showUnits } from "../goods/units.js";
-import { stateOf } from "../stock/urgency.js";
+import { minimumOf } from "../stock/urgency.js";
 import { photoUrl } from "./photo.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
@@ -52,12 +52,12 @@ export function stockCell({ products }, { stock, isCounted }, isWorded = false) 
   if (!kept.some(isCounted)) {
     return h("span", { class: "mark" }, texts("stock")("state_uncounted"));
   }
-  const states = kept.map((one) => stateOf(/** @type {any} */ ({ ...one, counted: true, available: stock(one) })));
   const units = showUnits(
     kept.reduce((sum, product) => sum + Number(stock(product)), 0),
     kept[0],
   );
-  const state = states.every((one) => one === "out") ? "out" : states.some(Boolean) && "low";
+  const isLow = kept.some((one) => Math.max(Number(stock(one)), 0) < minimumOf(one));
+  const state = kept.every((one) => Number(stock(one)) <= 0) ? "out" : isLow && "low";
   return h(
     "span",
     { class: "available" },
