@@ -159,6 +159,15 @@ def test_a_supplier_that_only_a_product_names_is_added_by_the_first_order(page, 
     assert order["items"][0]["unit_cost"] == "2.035"
 
 
+def test_the_list_of_suppliers_offers_to_add_one_that_only_a_product_names(page, site):
+    word = unique_word()
+    tea = site.product(supplier=f"Thés {word}")
+    page.open(f"/office#/suppliers?search={word}")
+    page.see("Your products name 1 supplier")
+    page.click(f"Add Thés {word}")
+    page.see("Send goods back", tea["name"])
+
+
 def test_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site):
     tea, other = site.product(quantity=None), site.product(quantity=None)
     supplier = site.post("/suppliers", {"name": unique_word()})

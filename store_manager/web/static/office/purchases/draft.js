@@ -1,7 +1,6 @@
 // The draft of a purchase order, with packs and costs.
 
 import { sum, toDecimal } from "../../shared/amounts.js";
-import { plain } from "../../shared/plain-text.js";
 import { call, callOnce } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { decimalInput, money } from "../../ui/formats.js";
@@ -18,6 +17,7 @@ import { styleField } from "../goods/styles.js";
 import { costLabel, parseCost, unitsInput } from "../goods/units.js";
 import { iconButton } from "../section.js";
 import { findOrAddSupplier, listSuppliers, SupplierForm } from "../suppliers/form.js";
+import { listTypedNames } from "../suppliers/typed-names.js";
 import { partiesOf } from "./list.js";
 import { Proposals } from "./proposals.js";
 
@@ -31,7 +31,10 @@ const goods = texts("goods");
 
 /** @param {{ supplierId: string | null }} props */
 export const NewOrder = ({ supplierId }) =>
-  loaded(useLoad(listSuppliers, []), (known) => h(OrderDraft, { known, supplierId }));
+  loaded(
+    useLoad(() => listSuppliers(), []),
+    (known) => h(OrderDraft, { known, supplierId }),
+  );
 
 /** @param {Schema<"PurchaseOrder">["items"][number]} line @returns {DraftLine} */
 function toDraftLine(line) {
@@ -51,28 +54,6 @@ async function readTerms(supplier_id) {
   return { supplier_id, names: [name, ...(former_names ?? [])], paid: lastPrices(purchase_orders) };
 }
 
-/** Return the names that products give their suppliers, in alphabetical order. */
-async function listNamesInUse() {
-  /** @type {string[]} */
-  const names = [];
-  /** @type {string | null} */
-  let cursor = null;
-  do {
-    /** @type {Schema<"SupplierNamePage">} */
-    const page = await call("GET", "/suppliers/names", { query: { cursor, limit: 100 } });
-    names.push(...page.suppliers.map((one) => one.name));
-    cursor = page.next;
-  } while (cursor);
-  return names;
-}
-
-/** Return the suppliers that only products name so far. An order adds one. @param {Schema<"Supplier">[]} suppliers @param {boolean} isNew */
-function useTypedNames(suppliers, isNew) {
-  const { data = [] } = useLoad(async () => (isNew && may("create_supplier") ? listNamesInUse() : []), []);
-  const known = new Set(suppliers.flatMap((one) => [one.name, ...(one.former_names ?? [])]).map(plain));
-  return data.filter((name) => !known.has(plain(name)));
-}
-
 /** @param {{ draft?: Schema<"PurchaseOrder">, known?: Schema<"Supplier">[], supplierId?: string | null }} props */
 export function OrderDraft({ draft, known = [], supplierId }) {
   const [suppliers, setSuppliers] = useState(known);
@@ -81,7 +62,7 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   const [location, setLocation] = useState(currentLocation);
   const [lines, setLines] = useState(draft?.items.map(toDraftLine) ?? []);
   const supplier = suppliers.find((one) => one.supplier_id === chosenId);
-  const typedNames = useTypedNames(suppliers, !draft);
+  const { data: typedNames = [] } = useLoad(async () => (draft ? [] : listTypedNames(suppliers)), [suppliers.length]);
   const typedName = typedNames.find((name) => name === chosenId);
   const supplier_id = draft?.supplier_id ?? supplier?.supplier_id;
   const terms = useLoad(() => readTerms(supplier_id), [supplier_id]).data;

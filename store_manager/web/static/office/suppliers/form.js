@@ -15,15 +15,15 @@ const t = texts("suppliers");
 const BLANK = { name: "", contact: "", email: "", phone: "", address: "", note: "", payment_days: "" };
 const USUAL_DAYS = { lead_days: 7, safety_days: 7, cover_days: 30 };
 
-/** Return all suppliers that the shop buys from, by name. */
-export async function listSuppliers() {
+/** Return all suppliers that the shop buys from, or else the archived ones, by name. */
+export async function listSuppliers(retired = false) {
   /** @type {Supplier[]} */
   const suppliers = [];
   /** @type {string | null} */
   let cursor = null;
   do {
     /** @type {Schema<"SupplierPage">} */
-    const page = await call("GET", "/suppliers", { query: { cursor, limit: 100 } });
+    const page = await call("GET", "/suppliers", { query: { retired, cursor, limit: 100 } });
     suppliers.push(...page.suppliers);
     cursor = page.next;
   } while (cursor);

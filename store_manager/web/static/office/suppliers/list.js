@@ -16,6 +16,7 @@ import { mayBill } from "../bills/parts.js";
 import { linkButton } from "../consignments/parts.js";
 import { showCount } from "../record-lists.js";
 import { SupplierForm } from "./form.js";
+import { TypedNames } from "./typed-names.js";
 
 const t = texts("suppliers");
 
@@ -86,6 +87,7 @@ export function List() {
         },
       ],
     }),
+    !query.retired && h(TypedNames, { search: query.search }),
     isAdding &&
       h(SupplierForm, { onSaved: (saved) => go("suppliers", saved.supplier_id), onClose: () => setAdding(false) }),
   ];
