@@ -28,6 +28,9 @@ const PAGE_SIZE = 50;
 /** @param {Stocktake} stocktake */
 export const pathOf = (stocktake) => ({ stocktake_id: String(stocktake.stocktake_id) });
 
+/** @param {Parameters<typeof nameOf>[0]} one @param {Parameters<typeof nameOf>[0]} other */
+const byName = (one, other) => nameOf(one).localeCompare(nameOf(other));
+
 /** @param {{ name: string | null }} shelf */
 export const shelfName = ({ name }) => name ?? t("unnamed_shelf");
 
@@ -67,7 +70,7 @@ export const shelfList = (stocktake, rows) =>
 export async function readDifferences(stocktake, cursor) {
   const options = { path: pathOf(stocktake), query: { cursor, limit: PAGE_SIZE } };
   const { differences, next } = await call("GET", "/stocktakes/{stocktake_id}/differences", options);
-  return { rows: differences.sort((one, other) => nameOf(one).localeCompare(nameOf(other))), next };
+  return { rows: differences.sort(byName), next };
 }
 
 /** @param {{ stocktake: Stocktake, undos: number }} props */
@@ -129,7 +132,7 @@ export function Differences({ stocktake, undos }) {
 export async function readUncounted(stocktake, cursor) {
   const options = { path: pathOf(stocktake), query: { cursor, limit: PAGE_SIZE } };
   const { stocks, next } = await call("GET", "/stocktakes/{stocktake_id}/uncounted", options);
-  return { rows: stocks, next };
+  return { rows: stocks.sort(byName), next };
 }
 
 /** Tell whether a booking leaves an uncounted stock as it is. @param {Schema<"UncountedStock">} stock */
