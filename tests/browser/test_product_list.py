@@ -32,7 +32,7 @@ def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
         {"name": "Shirt", "price": price, "family": f"Shirt {word}", "options": {"Size": size}, "initial_quantity": 30}
         for size, price in (("L", 30), ("S", 28))
     ]
-    lines.append({"name": "Zester", "price": 4, "cost": 3, "initial_quantity": 3})
+    lines.append({"name": "Zester", "price": 4, "cost": 3, "initial_quantity": 3, "low_stock_at": 5})
     lines = [line | {"sku": f"{word}-{number}", "category": word} for number, line in enumerate(lines)]
     site.post("/batches/products", {"lines": lines})
     page.open("/office#/products")
