@@ -68,7 +68,10 @@ def _decode(text: str) -> dict[str, Any]:
 
 
 def list_changed_since(moment: datetime) -> None:
-    """Do as `list_by_supplier_or_state` for the products that were changed since a time (naive UTC). Idempotent."""
+    """Do as `list_by_supplier_or_state` for the products that were changed since a time (naive UTC).
+
+    Consistency: the read and write levels. Idempotent. Partitions: all of `products`, and those of the rows.
+    """
     for page in scanned_rows.scan_products():
         for product in page.items:
             if product.updated_at and product.updated_at >= moment:
