@@ -137,7 +137,7 @@ def run(
     if kind in (PRODUCTS, HISTORY, PURCHASES) and not (preview or currency):
         raise ValueError("new products, sales and purchase orders need a currency")
     read = _lines_of(lines, currency)
-    digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
+    digest = _digest_of_lines(reference, note, [line.given for line in read])  # a repeat may have had no preview
     if counted_at and kind in (COUNTS, PRODUCTS):
         _date_counts(read, counted_at)
     head = BatchLine(kind=kind, action_id=action_id, reference=reference, note=note, request_digest=digest)
@@ -161,7 +161,7 @@ def count_arrived(batch: Batch) -> Counter[StockPlace]:
 
 def has_lines(head: BatchLine, lines: list[dict[str, Any]]) -> bool:
     """Tell whether a batch was sent with these lines."""
-    return bool(head.request_digest == _digest_of(head.reference, head.note, lines))
+    return bool(head.request_digest == _digest_of_lines(head.reference, head.note, lines))
 
 
 def reprice(
@@ -226,6 +226,12 @@ def _date_counts(lines: list[Line], counted_at: datetime) -> None:
     for line in lines:
         if "quantity" in line.given:
             line.given["counted_at"] = line.given.get("counted_at") or counted_at
+
+
+def _digest_of_lines(reference: str | None, note: str | None, lines: list[dict[str, Any]]) -> str:
+    """Leave out a delivery's supplier. A file names it only once the store knows it, often by its first import."""
+    compared = [{name: value for name, value in line.items() if name != "supplier_id"} for line in lines]
+    return _digest_of(reference, note, compared)
 
 
 def _digest_of(*values: Any) -> str:
