@@ -51,6 +51,7 @@ def unsold(shop):
 @case("change_shop")
 def minimums(shop):
     shop.callback(shop_settings.change, {"minimum_stock": 0, "category_minimums": []})
+    shop_settings.change({"minimum_stock": 7})  # so that zero changes something
     body = {"minimum_stock": 2, "category_minimums": [{"category": "Tea", "minimum": 3}]}
     vary = {"minimum_stock": 5, "category_minimums.category": "Books", "category_minimums.minimum": 4}
     return Call("/shop", body, vary, only=tuple(body))
