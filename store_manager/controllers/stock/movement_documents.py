@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from flask_restx import fields as restx
-
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http import vocabularies
-from store_manager.http.fields import FlagField, IdField, TextField
+from store_manager.http.fields import FlagField, IdField, NestedOrNull, TextField
 from store_manager.http.representations import Fields, Representation
 from store_manager.models.consignments import PURCHASE_ORDER, SUPPLIER_RETURN, TRANSFER
 from store_manager.services.stocktakes import movement_sources
@@ -43,12 +41,11 @@ _DOCUMENT = Representation(
         "is_correction": FlagField(description="Whether the movement reverses an arrival", required=True),
     },
 )
-_FIELD = restx.Nested(
+_FIELD = NestedOrNull(
     _DOCUMENT.model,
     attribute=lambda movement: movement.document if isinstance(movement, _WithDocument) else None,
     description="The transfer, purchase order, return or stocktake that has made it; null if none has",
     required=True,
-    allow_null=True,
 )
 _FIELD.is_in_tables = False
 DOCUMENT: Fields = {"document": _FIELD}
