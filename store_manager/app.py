@@ -63,7 +63,6 @@ if TYPE_CHECKING:
 NAMESPACES = (
     products.ns,
     stocks.ns,
-    expiring_goods.ns,
     swaps.ns,
     sales.ns,
     addresses.ns,
@@ -76,6 +75,7 @@ NAMESPACES = (
     collective_invoices.ns,
     quotes.ns,
     reduced_labels.ns,
+    expiring_goods.ns,
     tills.ns,
     printers.ns,
     gift_cards.ns,
