@@ -8,7 +8,7 @@ from cassandra.cqlengine.connection import get_session
 from store_manager.dao import metadata as metadata_rows
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
-from store_manager.services.shop import currencies
+from store_manager.services.shop import currencies, minimums
 from store_manager.services.system import past_upgrades, sites, upgrades
 
 _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WHERE book = ? AND name = ?")
@@ -47,7 +47,8 @@ def make_older(first=past_upgrades.TO_1_1):
 
 def make_new():
     """Make the keyspace in use a store that this release has created."""
-    _set_outcome(NOT_NEEDED, upgrades.MIGRATION, *(upgrade.migration for upgrade in past_upgrades.PAST_UPGRADES))
+    _set_outcome(NOT_NEEDED, upgrades.MIGRATION, minimums.MIGRATION)
+    _set_outcome(NOT_NEEDED, *(upgrade.migration for upgrade in past_upgrades.PAST_UPGRADES))
     _forget(upgrades.FINISHED_AT, upgrades.OLDEST_RELEASE, *(upgrade.fact for upgrade in past_upgrades.PAST_UPGRADES))
 
 

@@ -15,9 +15,10 @@ from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import listings as listing_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.models import MODELS
 from store_manager.services.indexes import busy_days
-from store_manager.services.shop import currencies
+from store_manager.services.shop import currencies, minimums
 from store_manager.services.stock import balances
 from store_manager.services.system import past_upgrades, upgrades
 from store_manager.utils import parallel
@@ -132,7 +133,8 @@ def reset(database: Database) -> None:
 
 def forget_upgrades() -> None:
     """Make the keyspace in use a store that this release has created."""
-    if not upgrades.read() or past_upgrades.list_unrecorded():  # a test has applied migrations
+    is_new = upgrades.read() and metadata_rows.was_created_after(minimums.MIGRATION)
+    if not is_new or past_upgrades.list_unrecorded():  # a test has applied migrations
         from tests.support.upgrades import make_new  # noqa: PLC0415 - pytest has to load its plugins first
 
         make_new()
