@@ -60,6 +60,7 @@ STOCKS = (
     Example("list_stocks", query={"limit": "2"}),
     Example("report_stocks", query={"limit": "2"}),
     Example("report_low_stock", query={"below": "10", "limit": "2"}),
+    Example("list_expiring_goods", query={"limit": "2"}),
 )
 
 

@@ -141,19 +141,6 @@ SALES = (
         saves={"pickup_order_id": "answer.order_id"},
     ),
     Example("print_order", "{{pickup_order_id}}"),
-    Example("list_expiring_goods", query={"limit": "2"}),
-    Example(
-        "create_reduced_label",
-        body={"product_id": teas(1)[0]["product_id"], "price": "1.99", "quantity": 2},
-        saves={"label_code": "answer.code"},
-    ),
-    Example("list_reduced_labels"),
-    Example(
-        "quote_order",
-        name="Price a unit with a reduced label beside one without",
-        body={"items": [*teas(1), teas(1)[0] | {"reduced_label": "{{label_code}}"}]},
-    ),
-    Example("withdraw_reduced_label", "{{label_code}}"),
 )
 
 BUSINESS = "{{business_id}}"

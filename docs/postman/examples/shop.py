@@ -73,6 +73,18 @@ PROMOTIONS = (
     ),
     Example("draw_kit_barcode"),
     Example("delete_promotion", name="Delete the kit"),
+    Example(
+        "create_reduced_label",
+        body={"product_id": teas(1)[0]["product_id"], "price": "1.99", "quantity": 2},
+        saves={"label_code": "answer.code"},
+    ),
+    Example("list_reduced_labels"),
+    Example(
+        "quote_order",
+        name="Price a unit with a reduced label beside one without",
+        body={"items": [*teas(1), teas(1)[0] | {"reduced_label": "{{label_code}}"}]},
+    ),
+    Example("withdraw_reduced_label", "{{label_code}}"),
 )
 
 SHOP = (

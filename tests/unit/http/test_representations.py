@@ -35,6 +35,8 @@ from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, writable
 from store_manager.services.orders.shown_orders import ShownOrder
 from store_manager.services.requests.paging import Page
+from store_manager.services.shop import shop
+from store_manager.services.shop.values import Shop
 from store_manager.services.stock.stock_lists import StockLine
 
 if TYPE_CHECKING:
@@ -177,7 +179,8 @@ def test_a_stock_is_answered_with_what_is_available() -> None:
     }
 
 
-def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
+def test_a_line_of_a_stock_report_joins_the_product_and_its_stock(monkeypatch) -> None:
+    monkeypatch.setattr(shop, "current", Shop)
     sold = product(currency="CAD", low_stock_at=3)
     line = StockLine(sold, Stock(product_id=sold.product_id, on_hand=5, reserved=1))
 

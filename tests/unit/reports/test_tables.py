@@ -179,7 +179,7 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/orders",
         "/orders/{order_id}/waiting",
         *("/categories", "/brands", "/tags", "/suppliers/names"),
-        *("/actions", "/reduced-labels", "/products/retired", "/catalogue/price-changes"),
+        *("/actions", "/reduced-labels", "/products/retired", "/expiring-goods"),
         "/stocks/{product_id}/movements",
         "/sales/flagged",
         "/shop/presets",
