@@ -164,9 +164,12 @@ class CustomerKind(ResourceKind["User"]):
     def _do_customer(self, batch: Batch, line: Line) -> str:
         """Create or change a customer; after a crash, the values are those that were sent again."""
         if line.was_tried and line.before:
+            planned = line.before, line.after
             self._compare(line, users.get(line.planned_id))
             require_as_previewed(line)
             super().do(batch, line)
+            if not line.before:  # the first call has made the change, which an undo must not call unchanged
+                line.before, line.after = planned
             return LineOutcome.CHANGED
         return super().do(batch, line)
 
