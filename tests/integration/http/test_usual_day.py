@@ -75,6 +75,7 @@ def test_a_product_is_created_found_changed_retired_and_restored(api):
 
     api.request("DELETE", path)
     assert api.get("/products?search=lamp")["products"] == []
+    assert read(api, "/products/retired?search=lamp", "products", "sku") == [("LAMP-1",)]
     api.post(f"{path}/restoration")
     assert pick(api.get(path), "name price") == ("Lamp", "24.00")
 
@@ -102,6 +103,7 @@ def test_a_stock_is_counted_adjusted_revalued_and_reported(api, travel):
     assert read(api, f"{reports}/roll-forward/stocks", "stocks", figures, **own) == [rolled]
     losses = f"{reports}/roll-forward/movements?product_id={product_id}&figure=losses"
     assert read(api, losses, "movements", "reason value") == [("DAMAGED", "-8.00")]
+    assert read(api, f"{reports}/sell-through?by=product&category=Cups", "groups", "sold left") == [(0, 8)]
     travel.by(days=9)
     assert read(api, f"{reports}/unsold?days=7", "stocks", "quantity value", **own) == [(8, "40.00")]
 
