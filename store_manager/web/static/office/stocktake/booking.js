@@ -12,7 +12,7 @@ import { nameCell } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
 import { isSpared, pathOf, readDifferences, readUncounted } from "./review.js";
 import { hasUnsavedShelf } from "./shelf-draft.js";
-import { describeDifferences, describeZeroed, Total } from "./totals.js";
+import { describeDifferences, describeZeroed, showTotal } from "./totals.js";
 
 /** @import { Stocktake } from "./review.js" */
 
@@ -63,8 +63,8 @@ export async function askToBook(stocktake) {
     ],
   });
   const mayZero = hasMore || !rows.every(isSpared);
-  const zeroedValue = h(Total, { read: (cursor) => readZeroed(stocktake, cursor), draw: describeZeroed });
-  const differences = h(Total, { read: (cursor) => readDifferences(stocktake, cursor), draw: describeDifferences });
+  const zeroedValue = showTotal((cursor) => readZeroed(stocktake, cursor), describeZeroed);
+  const differences = showTotal((cursor) => readDifferences(stocktake, cursor), describeDifferences);
   const uncounted = [
     h("p", null, h("strong", null, t(hasMore ? "many_uncounted" : "some_uncounted", { count: rows.length }))),
     examples,

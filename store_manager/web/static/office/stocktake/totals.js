@@ -16,9 +16,13 @@ const t = texts("stocktake");
 /**
  * Read a whole list while it is shown, and then draw what it adds up to.
  * @template Row
- * @param {{ read: (cursor?: string) => Promise<{ rows: Row[], next?: string | null }>, draw: (rows: Row[]) => ComponentChildren }} props
+ * @param {(cursor?: string) => Promise<{ rows: Row[], next?: string | null }>} read
+ * @param {(rows: Row[]) => ComponentChildren} draw
  */
-export function Total({ read, draw }) {
+export const showTotal = (read, draw) => h(Total, { read, draw });
+
+/** @param {{ read: (cursor?: string) => Promise<{ rows: any[], next?: string | null }>, draw: (rows: any[]) => ComponentChildren }} props */
+function Total({ read, draw }) {
   const isLeft = useRef(false);
   useLayoutEffect(() => () => void Object.assign(isLeft, { current: true }), []);
   const { data, error } = useLoad(async () => {
