@@ -31,6 +31,7 @@ from tests.support.shop.bills import Supplier
 from tests.support.shop.invoices import BUYER, ON_ACCOUNT, SELLER, invoice_together, open_account
 from tests.support.shop.ledgers import balance
 from tests.support.shop.sale_items import as_clerk, new_item
+from tests.support.shop.stocktakes import Stocktake
 from tests.support.shop.tills import TillClient, configured_shop
 
 
@@ -81,6 +82,7 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     TillClient(app).post("/sales", {"items": [{"product_id": str(product.product_id), "quantity": 1}], **offline})
     shifts.close(counter, 1, None, counted=Decimal(500))
     TillClient(app).call("PATCH", f"/tills/{counter}/shifts/1/closing", counted=50, note="Typo")
+    Stocktake(api).count({"product_id": str(product.product_id), "quantity": 9})
     shops.drain(monkeypatch, product.product_id)
     with crashes.crash_in(books, "record_booking"):
         sell(product, counter)
