@@ -17,7 +17,7 @@ import { nameOf } from "./catalogue.js";
 /** @import { Row } from "../products/rows.js" */
 /** @typedef {{ text: string, failure?: string, matches?: Row[], hasMore?: boolean }} Lookup */
 /** @typedef {{ text: string, at: string }} KeptScan */
-/** @typedef {{ scans: KeptScan[], keep: (text: string) => void, drop: (scan: KeptScan) => void }} Later */
+/** @typedef {{ scans: KeptScan[], keep: (text: string) => void, remove: (scan: KeptScan) => void }} Later */
 
 const t = texts("goods");
 const counter = texts("counter");
@@ -107,7 +107,7 @@ export function Picker({ onPick, onBusy, takesPacks, styles, later }) {
     let isWanted = Boolean(firstKept);
     async function retry() {
       if (!document.hidden && (await lookUp(firstKept.text, firstKept.at))) {
-        latest.current.later?.drop(firstKept);
+        latest.current.later?.remove(firstKept);
       } else if (isWanted) {
         timer = window.setTimeout(retry, RETRY_MS);
       }

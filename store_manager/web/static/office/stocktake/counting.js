@@ -177,7 +177,7 @@ export function Counting({ stocktake, shelf, names = [], onEnd }) {
     ["stock", t("tip_all_units")],
     ["check", t("tip_shelves")],
   ]);
-  const later = { scans: waiting, keep: keepScan, drop: dropScan };
+  const later = { scans: waiting, keep: keepScan, remove: dropScan };
   return h(
     "div",
     { class: "card stack scanned" },
