@@ -185,7 +185,7 @@ def find_last_counts(stocks: Iterable[Stock]) -> dict[StockId, StockMovement | L
             wanted = {stock.stock_id: stock.counted for stock in some}
             keys: dict[str, Any] = {"ids": list(wanted), "versions": sorted(set(wanted.values()))}
             rows = _FIND_MOVEMENTS.all(**keys) if span is None else _FIND_OLD_MOVEMENTS.all(span=span, **keys)
-            found |= {row.product_id: row for row in rows if row.sequence == wanted[row.product_id]}
+            found |= {key: row for row in rows if row.sequence == wanted[key := StockId(row.product_id)]}
     return found
 
 

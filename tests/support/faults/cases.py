@@ -30,6 +30,7 @@ from tests.support.effects import (
     access,
     accounts,
     bills,
+    chain_batches,
     consignments,
     events,
     expiries,
@@ -38,6 +39,7 @@ from tests.support.effects import (
     promotions,
     quotes,
     sales,
+    stock,
     stocktakes,
     suppliers,
 )
@@ -630,6 +632,13 @@ def sell_beyond_a_label(shop):
     item = {"product_id": product_id, "quantity": 3, "reduced_label": expiries.reduce(shop, product_id)}
     return Call("/sales", {"items": [item], "payments": [CARD]})
 
+
+# The first cases of these operations are in other files, and write less or nothing.
+case("adjust_stock")(stock.adjust_stock)
+case("batch_arrivals")(chain_batches.arrivals)
+case("batch_history")(chain_batches.past_sale_at_north)
+case("batch_purchases")(chain_batches.purchases)
+case("batch_suppliers")(chain_batches.suppliers)
 
 case("discard_stocktake")(lambda shop: Call(stocktakes.start_stocktake(shop)[0]))
 case("withdraw_quote")(lambda shop: Call(f"{quotes.url_of(quotes.save(shop))}/withdrawal"))
