@@ -310,7 +310,7 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     page.fill("Name", name)
     page.fill("Price", "28")
     page.fill("Cost", "11")
-    page.see("Empty means 10")
+    page.see("If empty, that of the category or the shop applies")
     page.fill("Minimum stock", "2")
     page.click("S, White")
     page.fill("Price, M, Navy", "30,5")
