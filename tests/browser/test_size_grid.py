@@ -48,6 +48,7 @@ def test_a_delivery_takes_a_style_by_keyboard_and_by_scanner_and_offers_its_labe
     assert page.driver.execute_script(COLUMNS) == ["Colour", "S", "M", "L", "XL", "Total"]
     page.see("Stock 4")
     page.fill("Unit cost", "20")
+    page.driver.execute_async_script("setTimeout(arguments[0], 350)")  # a hand goes from the keyboard to the scanner
     page.field(f"Quantity of {family}, Navy, XL").send_keys(dresses["Sand XL"]["barcode"] + Keys.ENTER)
     page.see("Total 2 3 5 1 11")
     page.check("grid-delivery")
